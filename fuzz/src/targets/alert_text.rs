@@ -1,7 +1,8 @@
 //! Texts that reach the alert service: replies, phone numbers, tokens of links, and texts for SMS gateways.
 
-use alphorn_alert_channels::{provider::Envelope, sms::format::BodyFormat, text::fill_blanks};
+use alphorn_alert_channels::{provider::Envelope, sms::format::BodyFormat};
 use alphorn_alerts::{LinkKey, parse_choice};
+use alphorn_model::form::fill_blanks;
 use alphorn_model::phone;
 
 use super::Target;

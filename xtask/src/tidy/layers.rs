@@ -178,6 +178,7 @@ const LAYERS: &[Layer] = &[
                 "alphorn-mail",
                 "alphorn-meetings",
                 "alphorn-rosters",
+                "alphorn-sip",
             ],
         ],
     ),

@@ -7,6 +7,5 @@ pub mod provider;
 pub mod sms;
 #[cfg(test)]
 mod tests;
-pub mod text;
 mod texts;
 pub mod voice;

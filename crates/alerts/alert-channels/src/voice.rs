@@ -17,7 +17,6 @@ use std::sync::Arc;
 
 use crate::provider::{Provider as _, Route};
 
-pub use alphorn_sip::{Dialling, IncomingCall};
 pub use asterisk::{Asterisk, AsteriskSettings};
 pub use call::{NO_AUDIO, Reaction};
 pub use events::{Event, parse_event};

@@ -6,10 +6,11 @@ use alphorn_alert_tables::prelude::*;
 use alphorn_alerts::{
     access::require,
     commands::{audit, conflict},
-    plan::{check_id, check_line, check_range},
+    plan::check_id,
     principal::Principal,
 };
 use alphorn_egress::origin;
+use alphorn_model::form::{check_line, check_range};
 use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs, fact::WebhookFact, integration::Webhook, secret};
 use schemars::JsonSchema;
 use serde::Serialize;

@@ -3,7 +3,7 @@
 
 use std::collections::HashMap;
 
-use alphorn_model::feature_level::FIFTH;
+use alphorn_model::feature_level::{FIFTH, THIRD};
 use alphorn_model::{
     Position, TimestampMs,
     alert::{Channel, DeliveryOutcome, Notice},
@@ -350,4 +350,15 @@ pub(super) fn end_attempt(write: &Write<'_>, key: &DeliveryKey, outcome: Deliver
     let (alert, user, channel, notice, cause) = key_parameters(key)?;
     let sql = format!("UPDATE alert_deliveries SET in_doubt = 0, {change} WHERE {BY_KEY}");
     write.run(&sql, (alert, user, channel, notice, cause, write.time)).map(drop)
+}
+
+/// Returns the closest outcome that programs of a feature level know.
+#[must_use]
+pub const fn outcome_at_level(outcome: DeliveryOutcome, level: u32) -> DeliveryOutcome {
+    match outcome {
+        DeliveryOutcome::Throttled if level < THIRD => DeliveryOutcome::Retrying,
+        DeliveryOutcome::Busy if level < FIFTH => DeliveryOutcome::Retrying,
+        _ if level < FIFTH && outcome.is_handed_over() => DeliveryOutcome::Sent,
+        known => known,
+    }
 }

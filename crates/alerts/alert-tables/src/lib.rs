@@ -28,7 +28,7 @@ use alphorn_model::{Aggregate, Fact, Position, Record, Seq};
 use alphorn_store::{Reader, Result, Schema, TableSet, Write};
 
 pub use cap::StoredCapSource;
-pub use deliveries::Delivery;
+pub use deliveries::{Delivery, outcome_at_level};
 pub use incidents::{Incident, IncidentRole, IncidentTask};
 pub use overlay::AlertOverlay;
 pub use priority::Priority;

@@ -72,7 +72,7 @@ pub struct Alert {
     /// The news since it was raised, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub updates: Vec<StoredUpdate>,
-    /// The number of recipients who are [untold](crate::Recipient::is_untold).
+    /// The number of recipients whom the last update or the end has not reached.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub untold: u32,
     /// Whether the caller who has raised it has said something.

@@ -122,7 +122,7 @@ fn observe(reader: &Reader<'_>) -> Result<State, StoreError> {
     }
     assert_eq!((alert.raised_at, alert.recipients as usize), (RAISED_AT, answers.len()));
     assert_eq!(alert.accepted as usize, answers.values().filter(|(_, choice)| *choice == 1).count());
-    let due = reader.due_deliveries(Channel::Sms, 0, 100)?.into_iter().map(|delivery| delivery.key);
+    let due = reader.due_deliveries(Channel::Sms, 0, 100, 100)?.into_iter().map(|delivery| delivery.key);
     Ok(State {
         answers,
         steps: if alert.closure.is_none() { alert.steps_at.len() } else { 0 },

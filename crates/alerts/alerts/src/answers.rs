@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use alphorn_alert_tables::prelude::*;
 use alphorn_engine::Engine;
+use alphorn_model::form::{check_line, check_range};
 use alphorn_model::{
     Aggregate, Fact, Position, Refusal,
     alert::{Answer, AnswerWay},
@@ -15,7 +16,7 @@ use alphorn_model::{
 use crate::{
     access::unknown_alert,
     commands::{audit, conflict},
-    plan::{NOTE_CHARS_MAX, check_line, check_range},
+    plan::NOTE_CHARS_MAX,
     principal::Principal,
 };
 

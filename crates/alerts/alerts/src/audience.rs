@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use alphorn_alert_tables::{Alert, prelude::*};
 use alphorn_engine::ReadError;
+use alphorn_model::form::check_line;
 use alphorn_model::{
     ErrorCode, Refusal, TimestampMs,
     alert::SITE_PREFIX,
@@ -20,7 +21,6 @@ use crate::queries::Queries as _;
 use crate::{
     duty::on_call,
     people::{is_active, is_active_account, is_member, profile_text},
-    plan::check_line,
 };
 
 /// Most recipients of one alert.

@@ -5,6 +5,7 @@ use std::time::Duration;
 use alphorn_alert_tables::Alert;
 use alphorn_alert_tables::prelude::*;
 use alphorn_engine::ReadError;
+use alphorn_model::form::check_line;
 use alphorn_model::text::shorten;
 use alphorn_model::{
     Aggregate, Fact, Position, Refusal, TimestampMs,
@@ -18,12 +19,7 @@ use alphorn_model::{
 use alphorn_store::Reader;
 
 use crate::queries::Queries as _;
-use crate::{
-    access::unknown_alert,
-    commands::conflict,
-    people::profile_text,
-    plan::{NOTE_CHARS_MAX, check_line},
-};
+use crate::{access::unknown_alert, commands::conflict, people::profile_text, plan::NOTE_CHARS_MAX};
 use crate::{
     automatic::{NextRecord, advance, call_for_one, officer_targets, raising},
     follower::NextRound,

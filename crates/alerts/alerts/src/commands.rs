@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use alphorn_alert_tables::prelude::*;
 use alphorn_engine::{Engine, ReadError};
+use alphorn_model::form::check_line;
 use alphorn_model::{
     Aggregate, ErrorCode, Fact, Position, Refusal, TimestampMs,
     alert::{Closure, Ending, Plan, Severity, Step, Target},
@@ -20,7 +21,7 @@ use crate::{
     audience::{check_target, first_recipients},
     chaser::next_step,
     link::{ID_CHARS, short_hash},
-    plan::{self, NOTE_CHARS_MAX, check_line},
+    plan::{self, NOTE_CHARS_MAX},
 };
 
 /// Most open alerts of one sender. Critical alerts are counted separately, so that others cannot block them.

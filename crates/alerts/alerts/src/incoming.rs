@@ -10,7 +10,7 @@ use std::{sync::Arc, time::Duration};
 
 use alphorn_alert_channels::{
     phone_numbers::{AllowedNumbers, parse_number},
-    voice::{IncomingCall, Line, SipSettings},
+    voice::{Line, SipSettings},
 };
 use alphorn_engine::supervise;
 use alphorn_host::{
@@ -19,6 +19,7 @@ use alphorn_host::{
     node::{Node, after_unmute},
 };
 use alphorn_model::{Refusal, TimestampMs, text::shorten};
+use alphorn_sip::IncomingCall;
 use parking_lot::Mutex;
 use tokio::{
     sync::Semaphore,

@@ -3,9 +3,7 @@
 use alphorn_alert_tables::recipient_handle;
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use hmac::{Hmac, Mac as _};
-use sha2::Sha256;
-
-pub use alphorn_alert_channels::text::short_hash;
+use sha2::{Digest as _, Sha256};
 
 /// The path of links, without the token. It is short because text messages are.
 pub(crate) const PATH: &str = "/_alphorn/a";
@@ -67,6 +65,11 @@ impl LinkKey {
         self.0.clone().chain_update(subject).verify_truncated_left(&tag).ok()?;
         subject.split_at_checked(ID_CHARS)
     }
+}
+
+/// Returns the first hexadecimal digits of the hash of a text.
+pub fn short_hash(text: &str, digits: usize) -> String {
+    Sha256::digest(text).iter().take(digits / 2).map(|byte| format!("{byte:02x}")).collect()
 }
 
 /// Returns what the log contains instead of a random token.

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 
+use alphorn_model::form::{check_line, check_range, fill_blanks};
 use alphorn_model::{
     Refusal,
     alert::{Plan, Target},
@@ -12,8 +13,6 @@ use alphorn_model::{
     alert::{Channel, Translation},
     text::shorten,
 };
-
-pub use alphorn_alert_channels::text::{check_line, check_range, fill_blanks};
 
 /// Most parts of all audiences of one alert.
 pub const TARGETS_MAX: usize = 100;

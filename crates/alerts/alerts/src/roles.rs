@@ -3,6 +3,7 @@
 
 use alphorn_alert_tables::prelude::*;
 use alphorn_engine::{Engine, ReadError};
+use alphorn_model::form::check_range;
 use alphorn_model::{
     Aggregate, Fact, Refusal,
     alert::{Proposal, Roles, Severity},
@@ -15,7 +16,7 @@ use crate::{
     access::{Access, officers, require},
     commands::{audit, conflict},
     people::is_active,
-    plan::{check_id, check_range},
+    plan::check_id,
 };
 
 /// Returns true while one person is the only administrator and officer. Once a second person has confirmed a change, removing

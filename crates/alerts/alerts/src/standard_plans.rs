@@ -1,5 +1,6 @@
 //! The content of the standard templates and the test alert.
 
+use alphorn_model::form::fill_blanks;
 use alphorn_model::{
     alert::{Language, Plan, Severity, Step, Target},
     feature_level::FIFTH,
@@ -7,7 +8,7 @@ use alphorn_model::{
 };
 
 use crate::{
-    plan::{blanks, fill_blanks},
+    plan::blanks,
     texts::{StandardAlerts, StandardIncidents},
 };
 

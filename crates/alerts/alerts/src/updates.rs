@@ -1,6 +1,7 @@
 //! Updating a running alert.
 
 use alphorn_engine::Engine;
+use alphorn_model::form::{check_line, check_range};
 use alphorn_model::{
     Aggregate, Fact, Refusal,
     alert::AlertUpdate,
@@ -10,7 +11,7 @@ use alphorn_model::{
 use crate::{
     access::Access,
     commands::{audit, conflict},
-    plan::{NOTE_CHARS_MAX, check_line, check_range},
+    plan::NOTE_CHARS_MAX,
     standard_plans::LANGUAGES,
 };
 

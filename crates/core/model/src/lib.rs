@@ -13,6 +13,7 @@ pub mod error;
 pub mod evidence;
 pub mod fact;
 pub mod feature_level;
+pub mod form;
 pub mod hook;
 pub mod ids;
 pub mod incident;

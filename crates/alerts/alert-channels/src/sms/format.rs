@@ -1,10 +1,11 @@
 //! How a message is written into the request to an SMS gateway.
 
+use alphorn_model::form::fill_blanks;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::{provider::Envelope, text::fill_blanks};
+use crate::provider::Envelope;
 
 /// The characters of GSM 03.38 other than those of ASCII. Any other character makes a message more than twice as expensive.
 const GSM_CHARACTERS: &str = "£¥èéùìòÇØøÅåΔΦΓΛΩΠΨΣΘΞÆæßÉ¤¡ÄÖÑÜ§¿äöñüà€\n\r";

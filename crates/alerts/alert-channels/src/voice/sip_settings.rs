@@ -4,14 +4,12 @@ use std::net::Ipv6Addr;
 use std::ops::RangeInclusive;
 
 use alphorn_model::Refusal;
+use alphorn_model::form::{check_line, check_range};
 use alphorn_sip::{SipAccount, SipTransport};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{
-    phone_numbers::{is_number_prefix, parse_range},
-    text::{check_line, check_range},
-};
+use crate::phone_numbers::{is_number_prefix, parse_range};
 
 const RANGES_MAX: usize = 100;
 const ALARM_NUMBERS_MAX: usize = 20;

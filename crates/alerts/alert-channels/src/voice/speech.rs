@@ -19,7 +19,7 @@ use super::{
     speech_program::{ESPEAK, SpeechProgram},
     wave::{HEADER_BYTES, RATE, alarm_tones, file_of},
 };
-use crate::{provider::ProviderError, text::short_hash, texts::Texts};
+use crate::{provider::ProviderError, texts::Texts};
 
 /// The file with the test message. Every node has it, so that the command line can make test calls.
 pub const TEST_FILE: &str = "test.wav";
@@ -247,7 +247,7 @@ impl Speech {
     }
 
     fn entry(&self, name: &str) -> Arc<Recording> {
-        let url = self.url(&(short_hash(&format!("{} {name}", self.salt), 32) + ".wav"));
+        let url = self.url(&format!("{:x}.wav", Sha256::digest(format!("{} {name}", self.salt))));
         let mut recordings = self.recordings.lock();
         let known =
             recordings.iter().position(|known| known.url == url).and_then(|index| recordings.remove(index));

@@ -1,6 +1,7 @@
 //! Reading CAP messages (section 3 of the standard), and the Atom and RSS feeds that list them.
 
-use alphorn_alerts::plan::{TEXT_CHARS_MAX, TITLE_CHARS_MAX, check_line, check_range};
+use alphorn_alerts::plan::{TEXT_CHARS_MAX, TITLE_CHARS_MAX};
+use alphorn_model::form::{check_line, check_range};
 use alphorn_model::{ErrorCode, Refusal, TimestampMs, cap::CapSeverity};
 
 use super::{

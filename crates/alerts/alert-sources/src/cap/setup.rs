@@ -5,11 +5,12 @@ use alphorn_alerts::{
     access::{Access, require},
     commands::{audit, conflict},
     link::token_hash,
-    plan::{check_id, check_line, check_range},
+    plan::check_id,
     principal::Principal,
     queries::Queries as _,
 };
 use alphorn_engine::ReadError;
+use alphorn_model::form::{check_line, check_range};
 use alphorn_model::{
     Aggregate, Fact, Refusal, alert::Severity, cap::CapSource, fact::CapFact, integration::SourceGrant,
     secret,

@@ -9,12 +9,13 @@ use alphorn_alerts::{
     commands::{OPEN_ALERTS_MAX, audit},
     follower::NextRound,
     link::{ID_CHARS, short_hash},
-    plan::{TEXT_CHARS_MAX, TITLE_CHARS_MAX, fill_blanks},
+    plan::{TEXT_CHARS_MAX, TITLE_CHARS_MAX},
     queries::Queries as _,
     service::Alerts,
     texts::Texts,
 };
 use alphorn_engine::ReadError;
+use alphorn_model::form::fill_blanks;
 use alphorn_model::{
     Aggregate, Fact, Position, Refusal, TimestampMs,
     alert::{Closure, Ending, Plan},

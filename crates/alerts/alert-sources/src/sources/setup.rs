@@ -6,11 +6,12 @@ use alphorn_alerts::{
     commands::{audit, conflict},
     link::token_hash,
     people::Person,
-    plan::{check_id, check_line, check_range},
+    plan::check_id,
     principal::Principal,
     queries::Queries as _,
 };
 use alphorn_engine::ReadError;
+use alphorn_model::form::{check_line, check_range};
 use alphorn_model::{
     Aggregate, Fact, Refusal, TimestampMs,
     alert::Severity,

@@ -3,6 +3,7 @@
 use alphorn_alert_tables::prelude::*;
 use alphorn_engine::ReadError;
 use alphorn_http::{ApiBuilder, Result, openapi::Empty};
+use alphorn_model::form::check_range;
 use alphorn_store::Reader;
 use http::Method;
 use schemars::JsonSchema;
@@ -14,7 +15,7 @@ use crate::{
     access::{Access, ROLE_HOLDERS_MAX, require},
     audience::{Audiences, check_target},
     people::Person,
-    plan::{self, TARGETS_MAX, check_range},
+    plan::{self, TARGETS_MAX},
     preview::{Audience, Preview},
     sites::{self, SiteAudiences},
 };

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use alphorn_alert_tables::prelude::*;
 use alphorn_http::{ApiBuilder, Result, openapi::Empty};
+use alphorn_model::form::check_line;
 use alphorn_model::{
     Aggregate, Fact, Refusal, TimestampMs,
     fact::{AccessKeyKind::Desktop, AccountFact},
@@ -13,7 +14,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::request::Request;
-use crate::{commands::conflict, desktop_hub::DesktopStatus, plan::check_line};
+use crate::{commands::conflict, desktop_hub::DesktopStatus};
 
 const DESKTOPS_MAX: usize = 20;
 

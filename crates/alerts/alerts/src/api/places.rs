@@ -4,6 +4,7 @@ use alphorn_alert_channels::phone_numbers::parse_number;
 use alphorn_alert_tables::prelude::*;
 use alphorn_engine::ReadError;
 use alphorn_http::{ApiBuilder, Result, openapi::Empty};
+use alphorn_model::form::check_line;
 use alphorn_model::{Aggregate, Fact, Refusal, alert::Target, fact::AlertSetupFact, place::Place, secret};
 use alphorn_model::{alert::Channel, place::PLACE_PREFIX, reach::Cause};
 use alphorn_store::Reader;
@@ -17,7 +18,7 @@ use crate::{
     commands::{audit, conflict},
     desktop_hub::DesktopStatus,
     link::token_hash,
-    plan::{self, TEMPLATES_MAX, check_id, check_line},
+    plan::{self, TEMPLATES_MAX, check_id},
     queries::Queries as _,
 };
 

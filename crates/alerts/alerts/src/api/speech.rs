@@ -3,6 +3,7 @@
 use alphorn_alert_channels::voice::Passage;
 use alphorn_alert_tables::prelude::*;
 use alphorn_http::{ApiBuilder, Result, openapi::Empty};
+use alphorn_model::form::fill_blanks;
 use alphorn_model::{
     Refusal,
     alert::{Language, Plan},
@@ -70,7 +71,7 @@ async fn listen(Request { session, body, .. }: Request<(), Empty, SpeechTrial>) 
         plan.text.clone(),
         key_prompts(plan.language, &plan.answers),
     ];
-    let text = plan::fill_blanks(&lines.join("\n"), |name| Some(name.to_owned()));
+    let text = fill_blanks(&lines.join("\n"), |name| Some(name.to_owned()));
     sound(&session, passages(&[Line::Text(plan.language, text)], &plan, &[])).await
 }
 

@@ -7,7 +7,7 @@ use std::{
 };
 
 use alphorn_alert_channels::provider::Provider;
-use alphorn_alert_tables::{Alert, Delivery, Priority, prelude::*, recipient_handle};
+use alphorn_alert_tables::{Alert, Delivery, Priority, outcome_at_level, prelude::*, recipient_handle};
 use alphorn_engine::ReadError;
 use alphorn_model::{
     Refusal, TimestampMs,
@@ -133,7 +133,7 @@ impl Outbox {
         let level = self.alerts.read(|reader| Ok(reader.feature_level()?)).await?;
         for fact in &mut facts {
             if let AlertProgressFact::AttemptEnded(_, outcome) = fact {
-                *outcome = outcome.at_level(level);
+                *outcome = outcome_at_level(*outcome, level);
             }
         }
         self.alerts.record(facts).await

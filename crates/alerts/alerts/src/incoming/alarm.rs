@@ -2,7 +2,7 @@
 
 use std::{collections::HashSet, sync::Arc, time::Duration};
 
-use alphorn_alert_channels::voice::{AlarmNumber, IncomingCall, Reaction, Recording, SipCall, SipSettings};
+use alphorn_alert_channels::voice::{AlarmNumber, Reaction, Recording, SipCall, SipSettings};
 use alphorn_alert_tables::prelude::*;
 use alphorn_engine::ReadError;
 use alphorn_model::{
@@ -13,6 +13,7 @@ use alphorn_model::{
     secret,
     work_profile::DEPARTMENT,
 };
+use alphorn_sip::IncomingCall;
 use alphorn_store::Reader;
 use anyhow::{Context as _, ensure};
 use base64::{Engine as _, engine::general_purpose::STANDARD};

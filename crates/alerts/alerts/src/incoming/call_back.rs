@@ -2,7 +2,7 @@
 
 use std::{cmp::Reverse, time::Duration};
 
-use alphorn_alert_channels::voice::{Call, IncomingCall, Passage, Reaction, SipCall};
+use alphorn_alert_channels::voice::{Call, Passage, Reaction, SipCall};
 use alphorn_alert_tables::{Alert, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{
@@ -11,6 +11,7 @@ use alphorn_model::{
     fact::AlertProgressFact,
     place::is_place,
 };
+use alphorn_sip::IncomingCall;
 use alphorn_store::Reader;
 
 use super::Caller;

@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
-use alphorn_alert_tables::{Alert, Recipient, prelude::*, recipient_handle};
+use alphorn_alert_tables::{Alert, Recipient, outcome_at_level, prelude::*, recipient_handle};
 use alphorn_engine::ReadError;
 use alphorn_http::{
     App, Json, Path, Result,
     federation::{Origin, SignedRequest, Site},
 };
+use alphorn_model::form::{check_line, check_range};
 use alphorn_model::{
     Aggregate, Fact, Position, Refusal, ServerName, TimestampMs,
     alert::{Answer, AnswerWay, Closure, Ending, Plan, SITE_PREFIX, Target},
@@ -33,7 +34,7 @@ use crate::{
     commands::{OPEN_ALERTS_MAX, audit, conflict, is_emergency},
     link::{ID_CHARS, short_hash},
     people::{Person, profile_text},
-    plan::{self, NOTE_CHARS_MAX, TARGETS_MAX, check_line, check_range},
+    plan::{self, NOTE_CHARS_MAX, TARGETS_MAX},
     preview::{Audience, Preview},
     reach::Reach,
     service::Alerts,
@@ -254,7 +255,7 @@ fn report(
         attempts: recipient
             .attempts
             .into_iter()
-            .map(|(channel, (outcome, at))| (channel, outcome.at_level(level), at))
+            .map(|(channel, (outcome, at))| (channel, outcome_at_level(outcome, level), at))
             .collect(),
         user: recipient.user,
         department: recipient.department,

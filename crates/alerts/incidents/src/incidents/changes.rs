@@ -8,10 +8,11 @@ use alphorn_alerts::{
     commands::{audit, conflict},
     duty::on_call,
     people::{Person, is_active},
-    plan::{check_id, check_line, check_range},
+    plan::check_id,
     principal::Principal,
 };
 use alphorn_engine::ReadError;
+use alphorn_model::form::{check_line, check_range};
 use alphorn_model::{
     Aggregate, Fact, Position, Refusal, TimestampMs,
     fact::IncidentFact,

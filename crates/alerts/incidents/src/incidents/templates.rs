@@ -5,9 +5,10 @@ use alphorn_alerts::{
     access::require,
     audience::check_target,
     commands::{audit, conflict},
-    plan::{check_id, check_line, check_range},
+    plan::check_id,
     principal::Principal,
 };
+use alphorn_model::form::{check_line, check_range};
 use alphorn_model::{
     Aggregate, Fact, Refusal, alert::Target, fact::IncidentFact, incident::IncidentTemplate,
 };

@@ -7,13 +7,14 @@ use alphorn_alerts::{
     access::require,
     commands::audit,
     people::is_active,
-    plan::{check_id, check_line, check_range},
+    plan::check_id,
     principal::Principal,
     queries::rotas::RotaQueries as _,
     schedule::{Zone, layer_shifts, parse_day},
 };
 use alphorn_egress::Egress;
 use alphorn_engine::ReadError;
+use alphorn_model::form::{check_line, check_range};
 use alphorn_model::{
     Aggregate, Fact, Refusal, TimestampMs,
     fact::RotaFact,

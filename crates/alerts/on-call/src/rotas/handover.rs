@@ -8,7 +8,6 @@ use alphorn_alerts::{
     duty::on_duty,
     follower::NextRound,
     people::{Person, is_active},
-    plan::check_line,
     principal::Principal,
     queries::rotas::{RotaMessage, RotaQueries as _},
     rooms,
@@ -17,6 +16,7 @@ use alphorn_alerts::{
     texts::Texts,
 };
 use alphorn_engine::ReadError;
+use alphorn_model::form::check_line;
 use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs, fact::RotaFact, rota::HandoverNote};
 use alphorn_store::Reader;
 use futures_util::future::join_all;

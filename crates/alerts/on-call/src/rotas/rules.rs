@@ -7,12 +7,13 @@ use alphorn_alerts::{
     access::require,
     commands::{audit, conflict},
     duty::shifts_with,
-    plan::{self, TEMPLATES_MAX, check_id, check_line, check_range},
+    plan::{self, TEMPLATES_MAX, check_id},
     principal::Principal,
     queries::{Queries as _, rotas::RotaQueries as _},
     schedule::{Zone, parse_day, parse_time},
 };
 use alphorn_engine::ReadError;
+use alphorn_model::form::{check_line, check_range};
 use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs, alert::Target, fact::RotaFact, rota::Rota};
 use alphorn_store::Reader;
 

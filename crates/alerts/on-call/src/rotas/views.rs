@@ -7,12 +7,12 @@ use alphorn_alerts::{
     access::require,
     duty::{on_duty, shifts},
     people::{Person, is_active},
-    plan::check_range,
     principal::{Context, Principal},
     queries::rotas::RotaQueries as _,
     schedule::{DAY_MS, Shift, Zone, clip, days_from, layer_shifts, parse_day},
 };
 use alphorn_engine::ReadError;
+use alphorn_model::form::check_range;
 use alphorn_model::{
     Refusal, TimestampMs,
     rota::{HandoverNote, Override, Period, Rota, Swap},

@@ -3,8 +3,6 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::feature_level::{FIFTH, THIRD};
-
 /// What a message about an alert says.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -74,16 +72,5 @@ impl DeliveryOutcome {
     #[must_use]
     pub const fn is_given_up(self) -> bool {
         matches!(self, Self::Refused | Self::NoAddress | Self::OverBudget | Self::Expired)
-    }
-
-    /// Returns the closest outcome that programs of a feature level know.
-    #[must_use]
-    pub const fn at_level(self, level: u32) -> Self {
-        match self {
-            Self::Throttled if level < THIRD => Self::Retrying,
-            Self::Busy if level < FIFTH => Self::Retrying,
-            _ if level < FIFTH && self.is_handed_over() => Self::Sent,
-            known => known,
-        }
     }
 }

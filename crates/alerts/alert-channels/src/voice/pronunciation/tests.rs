@@ -1,3 +1,5 @@
+//! Texts as people write them, and what the voice is given.
+
 use alphorn_model::alert::Language::{self, De, En, Fr, It};
 
 use super::spell_out;

@@ -7,13 +7,14 @@ use std::sync::{
 
 use alphorn_alert_channels::{
     provider::{Provider as _, ProviderError},
-    voice::{Call, Dialling, NO_AUDIO, PhoneSystem, Reaction},
+    voice::{Call, NO_AUDIO, PhoneSystem, Reaction},
 };
 use alphorn_alert_tables::{exemption, needs_no_budget, prelude::*};
 use alphorn_model::{
     alert::{Channel, DeliveryOutcome, Notice, Severity},
     fact::{AlertProgressFact, DeliveryKey},
 };
+use alphorn_sip::Dialling;
 use futures_util::future::join_all;
 use tokio::{sync::oneshot, time::sleep};
 

@@ -1,9 +1,8 @@
-//! Checking, filling and hashing the short texts of forms and messages.
+//! Checks the lines and numbers of forms, and fills the blanks of texts.
 
 use std::ops::RangeInclusive;
 
-use alphorn_model::Refusal;
-use sha2::{Digest as _, Sha256};
+use crate::Refusal;
 
 /// Refuses a number outside a range.
 pub fn check_range<T>(what: &str, value: T, range: RangeInclusive<T>) -> Result<(), Refusal>
@@ -42,9 +41,4 @@ pub fn fill_blanks(pattern: &str, mut value: impl FnMut(&str) -> Option<String>)
         }
     }
     filled
-}
-
-/// Returns the first hexadecimal digits of the hash of a text.
-pub fn short_hash(text: &str, digits: usize) -> String {
-    Sha256::digest(text).iter().take(digits / 2).map(|byte| format!("{byte:02x}")).collect()
 }
