@@ -18,7 +18,8 @@ use serde::{Deserialize, Serialize};
 use crate::queries::Queries as _;
 use crate::service::Settings;
 
-/// The sender of an alert that was raised on a phone that belongs to no place is this text, followed by its number.
+/// The sender of an alert that was raised by phone is this text, followed by the place or else the number. Unlike with its
+/// button, the place stays a recipient.
 pub(crate) const PHONE_PREFIX: &str = "phone:";
 
 /// Profile fields are cut to this length, because people can store long texts in them.
@@ -46,7 +47,9 @@ impl Person {
             None if let Some(id) = user.strip_prefix(PLACE_PREFIX) => {
                 reader.place(id)?.map(|stored| stored.place.name)
             }
-            None if let Some(number) = user.strip_prefix(PHONE_PREFIX) => Some(number.to_owned()),
+            None if let Some(phone) = user.strip_prefix(PHONE_PREFIX) => {
+                Some(Self::find(reader, phone)?.name)
+            }
             None if is_service(user, user) => Some("Alphorn".to_owned()),
             Some(id) => reader.alert_source(id)?.map(|stored| stored.source.name),
             None => profile_text(reader, user, "displayname")?,

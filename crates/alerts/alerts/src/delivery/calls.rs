@@ -127,7 +127,7 @@ impl State {
 
             // The line is promised even while a displaced call still occupies it.
             let number =
-                self.log.untried(&job).into_iter().find(|number| lines.claim(occupant(&job, number)));
+                self.log.due_numbers(&job).into_iter().find(|number| lines.claim(occupant(&job, number)));
             let is_free = |number: &String| {
                 self.running.len() < voice.calls_max()
                     && self.running.values().all(|call| call.number != *number)

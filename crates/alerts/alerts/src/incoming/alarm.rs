@@ -108,7 +108,7 @@ fn alert_of(
 ) -> Result<(String, Plan), ReadError> {
     let places = Vec::from_iter(owners.iter().filter(|owner| is_place(owner)).cloned());
     let (sender, whereabouts) = match (places.as_slice(), owners.as_slice()) {
-        ([place], _) => (place.clone(), Person::find(reader, place)?.name),
+        ([place], _) => (format!("{PHONE_PREFIX}{place}"), Person::find(reader, place)?.name),
         (_, [user]) => {
             let details = profile_text(reader, user, DEPARTMENT)?.into_iter().chain([number.clone()]);
             (
