@@ -1,0 +1,83 @@
+"""Runs the seeded simulation and the fixed scenarios side by side, each with a server of its own."""
+
+import argparse
+import shutil
+import signal
+import sys
+import tempfile
+import threading
+import time
+import traceback
+from collections.abc import Callable
+from contextlib import ExitStack
+from functools import partial
+from pathlib import Path
+
+import incoming
+import outgoing
+import waiting
+from house import Closed, House
+from simulation import simulate
+
+SERVERS_MAX = 5
+SCENARIOS = {scenario.__name__: scenario for scenario in outgoing.SCENARIOS + incoming.SCENARIOS}
+
+
+def parse_options() -> argparse.Namespace:
+    names = ["simulation", *SCENARIOS]
+    parser = argparse.ArgumentParser(prog="tests/clients/delivery/run", description=__doc__)
+    parser.add_argument("--seed", type=int, nargs="+", default=[1], help="one simulation for each (default: 1)")
+    parser.add_argument("--only", nargs="+", choices=names, default=names, metavar="NAME", help=", ".join(names))
+    parser.add_argument("--patience", type=int, default=waiting.patience_s, help="seconds after which something counts as missing")
+    parser.add_argument("--basic", action="store_true", help="simulate no translations, updates, dry runs or numbers of places")
+    return parser.parse_args()
+
+
+def passes(name: str, test: Callable[[House], None]) -> bool:
+    folder = Path(tempfile.mkdtemp(prefix="delivery-"))
+    start = time.monotonic()
+
+    try:
+        with ExitStack() as cleanup:
+            test(House(folder, cleanup))
+    except Exception:
+        print(f"not ok - {name} (see trace.log and server.log in {folder})\n{traceback.format_exc()}")
+        return False
+
+    print(f"ok - {name} ({time.monotonic() - start:.0f} s)")
+    shutil.rmtree(folder, ignore_errors=True)
+    return True
+
+
+def main() -> int:
+    options = parse_options()
+    waiting.patience_s = options.patience
+    seeds = options.seed if "simulation" in options.only else []
+    tests = {f"simulation --seed {seed}": partial(simulate, seed=seed, is_basic=options.basic) for seed in seeds}
+    tests |= {name: test for name, test in SCENARIOS.items() if name in options.only}
+
+    results: list[bool] = []
+    servers = threading.Semaphore(SERVERS_MAX)
+
+    def run(name: str) -> None:
+        with servers:
+            results.append(passes(name, tests[name]))
+
+    def fail(crash: threading.ExceptHookArgs) -> None:
+        if crash.exc_type is Closed:
+            return
+
+        print("not ok - a far end has crashed\n" + "".join(traceback.format_exception(crash.exc_value)))
+        results.append(False)
+
+    threading.excepthook = fail
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    for thread in [waiting.background(run, name) for name in tests]:
+        thread.join()
+
+    print(f"{results.count(True)} passed, {results.count(False)} failed")
+    return 0 if all(results) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
