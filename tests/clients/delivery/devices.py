@@ -1,6 +1,7 @@
 """The simulated people at their phones, chat clients and desktop programs."""
 
 import json
+import re
 import secrets
 import time
 from contextlib import suppress
@@ -49,7 +50,7 @@ class Phones:
             return
 
         call.pick_up()
-        if text := call.listen():
+        if text := self.message(call):
             arrival = self.record.arrive("voice", call.number, text)
             if habit != "voicemail" and arrival.notices:
                 self.react(call, arrival)
@@ -80,9 +81,19 @@ class Phones:
             answer.is_acknowledged = [word for word in ANSWER_WORDS if word in response] == [ANSWER_WORDS[key - 1]]
 
     @staticmethod
+    def message(call: CallToPhone) -> str:
+        """A message can be spoken in parts, of which the last offers a key. One that is cut short does not count as heard."""
+        parts = []
+        while part := call.listen():
+            parts.append(part)
+            if re.search(r"\d\W*$", part) or part in parts[:-1]:
+                return " ".join(parts)
+        return ""
+
+    @staticmethod
     def response(call: CallToPhone, prompt: str) -> str:
         """On a busy machine, the prompt can be repeated before the key has arrived."""
-        while (text := call.listen()) == prompt:
+        while (text := call.listen()) and text in prompt:
             pass
         return text
 

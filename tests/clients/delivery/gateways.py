@@ -17,6 +17,7 @@ from waiting import background
 from world import World
 
 SMS_GATEWAYS = ["cloud", "modem"]
+REPORT_DELAY_S = 0.5
 TOKEN = "acallbacktokenforthe"
 
 
@@ -118,20 +119,29 @@ class Gateways:
         arrival = self.record.arrive("sms", message["to"], message["text"], status == 200, gateway)
         time.sleep(self.delay_s)
 
+        # The modem refuses a lost number at once, and the cloud only in its receipt.
+        if status == 400 and gateway == "cloud":
+            self.record.swallowed.add(message["to"])
+            background(self.report, gateway, {"reference": message["reference"], "status": "failed"})
+            return 200
+
         if arrival.is_accepted and "alert" in arrival.notices:
             background(self.react, arrival, message["reference"])
         return status
 
+    def report(self, gateway: str, fields: Json) -> None:
+        time.sleep(REPORT_DELAY_S)
+        self.house.request("", "POST", f"{ALERTS}/channels/sms/callback?access_token={TOKEN}{gateway}", fields)
+
     def react(self, arrival: Arrival, reference: str) -> None:
         """Only the gateway in the cloud sends receipts."""
         [owner] = self.world.owners("sms", arrival.address)
-        callback = f"{ALERTS}/channels/sms/callback?access_token={TOKEN}{arrival.gateway}"
         if arrival.gateway == "cloud":
             arrival.confirmed_by = owner.name
-            self.house.request("", "POST", callback, {"reference": reference, "status": "delivered"})
+            self.report(arrival.gateway, {"reference": reference, "status": "delivered"})
 
         codes = re.findall(r"(\d+) = ", arrival.text)
         if codes and (choice := self.world.choice(owner.name, arrival.alert, "sms")):
             answer = self.record.answer(owner.name, arrival.alert, choice)
-            self.house.request("", "POST", callback, {"from": owner.mobile, "text": codes[choice - 1], "message_id": secrets.token_hex(8)})
+            self.report(arrival.gateway, {"from": owner.mobile, "text": codes[choice - 1], "message_id": secrets.token_hex(8)})
             answer.is_acknowledged = True

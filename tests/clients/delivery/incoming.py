@@ -11,7 +11,7 @@ ALARM_NUMBER = "2222"
 PIN = "739155"
 WRONG_PINS_MAX = 5
 PROMPT = "say where"
-ASKS_FOR_PIN = r"\bp\W*i\W*n\b"
+ASKS_FOR_PIN = "enter the code"
 RAISED = "is raised"
 SPOKEN_S = 3
 
@@ -111,7 +111,8 @@ def is_admitted(house: House, caller: str, pin: str) -> bool:
     call = house.pbx.dial(caller, ALARM_NUMBER)
     first = call.listen()
     assert PROMPT not in first.lower(), "no PIN was asked for"
-    if not first:
+    if ASKS_FOR_PIN not in first.lower():
+        call.hang_up()
         return False
 
     call.press(f"{pin}#")

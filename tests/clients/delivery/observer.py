@@ -86,21 +86,26 @@ class Observer:
         return address in self.record.lost or any((one.channel, one.address) == (channel, address) for one in self.record.about(alert, "alert"))
 
     def check_followed_up(self, alert: Alert) -> Iterator[str]:
-        """The end, or else every update, arrives wherever the alert did. A key at another phone of that person serves, too."""
+        """The end, or else every update, arrives wherever the alert did."""
         for notice in ["end"] if alert.is_closed else alert.updates:
             rule = "[end]" if alert.is_closed else "[update]"
-            told = self.record.about(alert, notice)
-
             for channel, address in {(one.channel, one.address) for one in self.record.about(alert, "alert")}:
                 owners = self.world.owners(channel, address)
                 names = [owner.name for owner in owners]
-                if any(one.channel == channel and (one.address == address or one.confirmed_by in names) for one in told):
+                if self.was_told(alert, notice, channel, address):
                     continue
 
                 if channel == "voice" or address not in self.record.lost:
                     yield f"{rule} {'/'.join(names)} got {alert.word} by {channel} {address}, but not its {notice}"
                 elif alert.is_real and self.is_reachable(owners[0]) and not self.record.got(owners[0], alert, notice, *EXTERNAL):
                     yield f"{rule} {names[0]} has lost {channel} {address}, and no other channel brought the {notice} of {alert.word}"
+
+    def was_told(self, alert: Alert, notice: str, channel: str, address: str) -> bool:
+        """A key at another phone serves, too, if it comes from whoever was alerted at this one."""
+        told = [one for one in self.record.about(alert, notice) if one.channel == channel]
+        owners = {owner.name for owner in self.world.owners(channel, address) if owner in alert.template.audience}
+        listeners = owners & {one.confirmed_by for one in self.record.about(alert, "alert") if one.address == address}
+        return any(one.address == address or one.confirmed_by in (listeners or owners) for one in told)
 
     def is_reachable(self, member: Member) -> bool:
         has_phone = any(self.world.habits[number] == "attended" for number in member.addresses("voice"))
@@ -115,7 +120,7 @@ class Observer:
                     yield f"[priority] the call to {member.name} about {alert.word} waits behind lesser calls"
 
     def check_overtaking(self, alert: Alert) -> Iterator[str]:
-        """While everything else is lesser. Only the batch under way, and the rest of the alert's last batch, may come before it."""
+        """While everything else is lesser. Only the batch under way, and the rest of the alert's own batch, may come before it."""
         for channel in ("sms", "email"):
             later = [one for one in self.record.arrivals if one.channel == channel and one.at > alert.confirmed_at]
             served = {one.address for one in self.record.about(alert) if one.channel == channel and one.at <= alert.confirmed_at}
@@ -124,7 +129,7 @@ class Observer:
                 if arrival.alert is not alert:
                     lesser += 1
                 elif arrival.address not in served:
-                    if lesser > IN_FLIGHT_MAX * (2 if served else 1):
+                    if lesser >= 2 * IN_FLIGHT_MAX:
                         yield f"[priority] {channel} {arrival.address} got {alert.word} after {lesser} lesser messages"
                     served.add(arrival.address)
 
@@ -144,7 +149,7 @@ class Observer:
             calls = self.record.calls(alert, *member.addresses("voice"))
             evidence = {
                 ("email", "sent"): self.record.got(member, alert, "", "email"),
-                ("sms", "sent"): self.record.got(member, alert, "", "sms"),
+                ("sms", "sent"): self.record.got(member, alert, "", "sms") or member.mobile in self.record.swallowed,
                 ("voice", "sent"): "voice" in confirmed,
                 ("voice", "unconfirmed"): any(call.status == 200 for call in calls),
                 ("voice", "no_answer"): any(call.has_rung for call in calls),
@@ -187,8 +192,10 @@ class Observer:
 
         for member in alert.template.audience:
             ends = self.personal(member, alert, "end")
-            if member.name in untold and ends:
-                yield f"[board] {member.name} got the end of {alert.word} by {ends[0].channel}, but is listed as untold"
+
+            # At a shared phone, the server cannot know whose key has confirmed an end.
+            if member.name in untold and any(len(self.world.owners(one.channel, one.address)) == 1 for one in ends):
+                yield f"[board] {member.name} got the end of {alert.word}, but is listed as untold"
             if member.name not in untold and not ends and self.personal(member, alert, "alert"):
                 yield f"[board] the end of {alert.word} has not reached {member.name}, who is not listed as untold"
 

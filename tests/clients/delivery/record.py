@@ -53,6 +53,9 @@ class Record:
         # Mailboxes and numbers for which messages are refused from now on.
         self.lost: set[str] = set()
 
+        # Those of the lost numbers for which a gateway has accepted a message all the same.
+        self.swallowed: set[str] = set()
+
         # The rehearsal has no marker word, so it runs alone.
         self.rehearsal: Alert | None = None
 
