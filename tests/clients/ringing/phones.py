@@ -21,21 +21,23 @@ def loudness(data, rate):
 
 
 class Phone:
-    """It picks up by itself, and records what it hears."""
+    """It records what it hears. By default, it picks up by itself."""
 
-    def __init__(self, folder, port, codec="PCMA"):
+    def __init__(self, folder, port, codec="PCMA", number="4711", answer_mode="auto", settings=""):
+        self.number = number
         self.folder, self.port = folder / f"phone{port}", port
         self.folder.mkdir()
-        with wave.open(str(self.folder / "quiet.wav"), "w") as quiet:
+        with wave.open(str(self.folder / "microphone.wav"), "w") as quiet:
             quiet.setparams((1, 2, 8000, 0, "NONE", ""))
             quiet.writeframes(bytes(16000 * 120))
         (self.folder / "config").write_text(
             f"sip_listen {HOUSE}:{port}\nnet_interface {HOUSE}\nctrl_tcp_listen 127.0.0.1:{port + 5}\n"
-            "audio_source aufile,quiet.wav\naudio_player aubridge,x\nmodule_path /usr/lib/baresip/modules\n"
+            "audio_source aufile,microphone.wav\naudio_player aubridge,x\nmodule_path /usr/lib/baresip/modules\n"
             + "".join(f"module {name}.so\n" for name in ("g711", "aufile", "aubridge", "sndfile"))
             + "".join(f"module_app {name}.so\n" for name in ("account", "menu", "ctrl_tcp"))
+            + settings
         )
-        (self.folder / "accounts").write_text(f"<sip:4711@{HOUSE}>;regint=0;answermode=auto;audio_codecs={codec}\n")
+        (self.folder / "accounts").write_text(f"<sip:{number}@{HOUSE}>;regint=0;answermode={answer_mode};audio_codecs={codec}\n")
         spawn(folder, self.folder.name, ["baresip", "-f", self.folder], cwd=self.folder)
 
     def command(self, command, params=""):
@@ -54,21 +56,22 @@ class Phone:
         return any(statistics.correlation(spoken, heard[start : start + len(spoken)]) > 0.85 for start in range(len(heard) - len(spoken)))
 
 
-def start_asterisk(folder, phone):
-    """On port 5060, by UDP and TCP. Alphorn is the extension 4999, which has room for one device."""
+def start_asterisk(folder, *phones):
+    """On port 5060, by UDP and TCP. Alphorn is the extension 4999, which has room for one device. 2222 leads there, too."""
     root = folder / "asterisk"
     shell(f"cp -a {os.environ['ASTERISK']} {root}; mkdir -p {root}/var/run/asterisk")
     settings = {
         "pjsip": "".join(f"[{kind}]\ntype=transport\nprotocol={kind}\nbind={HOUSE}:5060\n" for kind in ("udp", "tcp"))
         + f"[4999]\ntype=auth\nusername=4999\npassword={SECRET}\n[4999]\ntype=aor\nmax_contacts=1\n"
         + "[4999]\ntype=endpoint\nauth=4999\naors=4999\nallow=alaw,ulaw\n"
-        + f"[4711]\ntype=aor\ncontact=sip:4711@{HOUSE}:{phone.port}\n[4711]\ntype=endpoint\naors=4711\nallow=alaw,ulaw\n",
-        "extensions": "[default]\nexten => 4711,1,Dial(PJSIP/4711)\n",
+        + "".join(f"[{one.number}]\ntype=aor\ncontact=sip:{one.number}@{HOUSE}:{one.port}\n" for one in phones)
+        + "".join(f"[{one.number}]\ntype=endpoint\naors={one.number}\nallow=alaw,ulaw\n" for one in phones),
+        "extensions": "[default]\nexten => _4XXX,1,Dial(PJSIP/${EXTEN})\nexten => 2222,1,Dial(PJSIP/2222@4999)\n",
         "manager": "[general]\nenabled=no\n",
     }
     modules = """res_sorcery_config res_sorcery_memory res_sorcery_astdb res_timing_timerfd res_pjproject res_pjsip res_pjsip_session
         res_pjsip_sdp_rtp res_pjsip_pubsub res_pjsip_endpoint_identifier_user res_pjsip_authenticator_digest res_pjsip_registrar
-        res_rtp_asterisk chan_pjsip codec_alaw codec_ulaw pbx_config app_dial bridge_simple bridge_native_rtp"""
+        res_pjsip_caller_id res_rtp_asterisk chan_pjsip codec_alaw codec_ulaw pbx_config app_dial bridge_simple bridge_native_rtp"""
     settings["modules"] = "[modules]\n" + "".join(f"load => {name}.so\n" for name in modules.split())
     for name, text in settings.items():
         (root / f"etc/asterisk/{name}.conf").write_text(text)
