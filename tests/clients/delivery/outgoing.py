@@ -62,6 +62,18 @@ def next_number(house: House) -> None:
     assert [call.number for call in house.pbx.calls] == ["4100", MOBILE, HOME]
 
 
+def busy_phone_is_called_again(house: House) -> None:
+    """Information is not repeated for any other reason."""
+    house.open()
+    house.connect()
+    house.hire("amsler", extension="4100", mobile=MOBILE)
+    house.alert("menu", severity="information")
+
+    house.pbx.ringing("4100").respond(486)
+    house.pbx.ringing(MOBILE).ring_out()
+    house.pbx.pick_up("4100").expect("menu")
+
+
 def attempts_are_not_arrivals(house: House) -> None:
     house.open()
     house.connect()
@@ -190,6 +202,7 @@ SCENARIOS = [
     failing_speech,
     shared_phone,
     next_number,
+    busy_phone_is_called_again,
     attempts_are_not_arrivals,
     place_with_number,
     display_and_alarm_headers,

@@ -13,7 +13,8 @@ page.setDefaultTimeout(PATIENCE_MS);
 const steps = {
     alerted: (title) => page.getByRole("alertdialog", { name: title }).waitFor(),
     presses: (label) => page.getByRole("button", { name: label }).last().click(),
-    reads: (text) => page.getByText(text).filter({ visible: true }).first().waitFor(),
+    // The list of chats has the text, too, but cuts it off.
+    reads: (text) => page.getByText(text).and(page.locator(":visible:not(.side *)")).first().waitFor(),
 };
 
 await signIn(page, { name, password });
