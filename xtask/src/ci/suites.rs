@@ -51,6 +51,8 @@ const SUITES: &[(&str, &str, &str)] = &[
         "cargo build --locked --manifest-path desktop/Cargo.toml --target-dir desktop/target && desktop/tests/lifecycle.py desktop/target/debug/alphorn-desktop",
         "dbus-daemon openbox pgrep xdotool xprop xset Xvfb",
     ),
+    ("delivery", "tests/clients/delivery/run", ""),
+    ("evacuation", "tests/clients/ringing/run evacuation", "root baresip espeak-ng mmdebstrap chromium"),
     ("hooks", "tests/clients/hooks/run", "venv prometheus-alertmanager"),
     (
         "sources",
