@@ -1,4 +1,4 @@
-//! What is said and answered in a call about an alert, whoever has dialled. Only a key proves that a person has heard it, and at a
+//! What is said and answered in an incoming or outgoing call about an alert. Only a key proves that a person has heard it, and at a
 //! shared phone, only a second key says who that is.
 
 use std::{

@@ -1,4 +1,4 @@
-//! Calls to this server: an alarm number raises an alert, and whoever has missed a call can call back.
+//! Calls to this server: an alarm number raises an alert, and recipients can call back.
 //!
 //! Every node takes calls. Only the one that sends alerts registers, so the registration moves with that role.
 

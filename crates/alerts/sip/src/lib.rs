@@ -1,6 +1,6 @@
 //! Layer 1: calls to and from one phone system by SIP, with G.711 and keys. `rsipstack` parses the messages.
 //!
-//! `transport` receives messages, and `router` hands each to whoever waits for it. `dialog` writes requests, and `transaction` sends them
+//! `transport` receives messages, and `router` hands each to its subscriber. `dialog` writes requests, and `transaction` sends them
 //! until they have a response. `connect` chooses the way to the system. `outgoing` and `incoming` set up a `session`, which is the task
 //! behind a [`Call`].
 

@@ -1,6 +1,6 @@
 //! Decides where each message that arrives goes.
 //!
-//! A message that was seen before gets the same reply again. A new one goes to whoever has subscribed to its topic. The router itself
+//! A message that was seen before gets the same reply again. A new one goes to the subscriber of its topic. The router itself
 //! responds to the requests for which nobody waits.
 
 use std::{collections::HashMap, net::IpAddr, num::NonZeroUsize, sync::Arc};

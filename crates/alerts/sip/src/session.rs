@@ -213,11 +213,11 @@ impl Session {
 
     /// Leaves refreshing to the other side, unless it cannot or will not. The owner limits the call, so a missing refresh ends nothing.
     fn agree_on_timer(&mut self, request: &Message, response: Message) -> Message {
-        let wish = request.header("Session-Expires");
-        let Ok(seconds) = bare(wish).parse::<u32>() else { return response };
+        let requested = request.header("Session-Expires");
+        let Ok(seconds) = bare(requested).parse::<u32>() else { return response };
         let knows_timers = request.lists("Supported", "timer") || request.lists("Require", "timer");
         let refreshes =
-            parameter(wish, "refresher").map_or(!knows_timers, |side| side.eq_ignore_ascii_case("uas"));
+            parameter(requested, "refresher").map_or(!knows_timers, |side| side.eq_ignore_ascii_case("uas"));
 
         self.expiry_seconds = refreshes.then_some(seconds);
         self.schedule_refresh();

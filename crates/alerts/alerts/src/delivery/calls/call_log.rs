@@ -37,7 +37,7 @@ struct LastCall {
     ended_at: Instant,
 }
 
-/// A message at a phone, whoever it is for.
+/// Identifies a message to one number. Recipients who share the number have the same key.
 #[derive(PartialEq, Eq, Hash)]
 struct CallKey {
     alert: String,
