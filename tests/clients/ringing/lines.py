@@ -10,6 +10,8 @@ from staff import alert, answers, connect, hire, spawn
 
 AUDIO = "v=0\no=- 1 1 IN IP4 [local_ip]\ns=-\nc=IN IP4 [local_ip]\nt=0 0\nm=audio [media_port] RTP/AVP 0\n"
 INVITE = '<recv request="INVITE" rrs="true"><action><ereg regexp=".*" search_in="hdr" header="From:" assign_to="caller"/></action></recv>'
+# A key counts only from the first word on.
+LISTEN = '<pause milliseconds="4000"/>'
 ACK, OK = '<recv request="ACK"/>', '<recv response="200"/>'
 
 
@@ -66,7 +68,7 @@ with building() as folder:
     sipp, board = play(INVITE, respond(486), ACK), alert(admin, "Flood")
     assert sipp.wait() == 0
     key = request(2, "INFO", "Signal=2\nDuration=160", "dtmf-relay")
-    sipp = play(INVITE, respond(200, AUDIO), ACK, request(1, "INVITE"), OK, request(1, "ACK", AUDIO), key, OK, request(3, "BYE"), OK)
+    sipp = play(INVITE, respond(200, AUDIO), ACK, request(1, "INVITE"), OK, request(1, "ACK", AUDIO), LISTEN, key, OK, request(3, "BYE"), OK)
     assert sipp.wait() == 0
     until("a busy phone is called again, and answers by INFO after a transfer", lambda: answers(admin, board) == {"nina": 2})
 
