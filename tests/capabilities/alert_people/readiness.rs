@@ -67,7 +67,8 @@ async fn each_gap_closes_and_opens_again() {
     root.put(&roles_of(&root), json!({ "sender": "critical", "planner": true })).await.expect_ok();
     expect_gaps(&server, &root, &[], &[]).await;
     try_raise(&root, json!({ "template": "evacuation-de", "values": { "Ort": "Haus B" } })).await.expect_ok();
-    wait_for_chat(&anna, "Evakuierung: Haus B").await;
+    // Her phone is set to English.
+    wait_for_chat(&anna, "Evacuate Haus B").await;
 
     // A drill to everybody counts as a test.
     let mut drill = plan("Drill");
@@ -77,7 +78,7 @@ async fn each_gap_closes_and_opens_again() {
     let silent = json!([{ "user_id": anna.user_id, "name": "anna", "dropped_out": true }]);
     assert_eq!(readiness(&root).await["last_test"]["silent"], silent);
     anna.post("/_matrix/client/v3/logout", json!({})).await.expect_ok();
-    for name in ["evacuation", "it-outage", "staff-call-in", "safety-check"] {
+    for name in ["evacuation", "it-outage", "staff-call-in", "safety-check", "lockdown"] {
         root.delete(&format!("{ALERTS}/templates/{name}-de")).await.expect_ok();
     }
     command(&server, &format!("roles {} --none", root.user_id)).await;
