@@ -11,7 +11,15 @@ const FAILURES_MAX: usize = 5;
 const LINES_MAX: usize = 20;
 const LINE_CHARS_MAX: usize = 500;
 
-/// Finds the messages of panics in the output of Rust's test harness, without their backtraces.
+/// Returns true for the first line of a failure in the output of Rust's tests, Playwright, Vitest or Python.
+fn begins_failure(line: &str) -> bool {
+    let is_panic = line.starts_with("thread '") && line.contains(" panicked at ");
+    let is_playwright =
+        line.trim_start().split_once(") [").is_some_and(|(number, _)| number.parse::<u32>().is_ok());
+    is_panic || is_playwright || line.starts_with(" FAIL ") || line.starts_with("Traceback (")
+}
+
+/// Finds the messages of failed tests, without the backtraces of panics.
 #[derive(Debug, Default)]
 struct Failures {
     count: usize,
@@ -21,7 +29,7 @@ struct Failures {
 
 impl Failures {
     fn is_wanted(&mut self, line: &str) -> bool {
-        if line.starts_with("thread '") && line.contains(" panicked at ") && self.count < FAILURES_MAX {
+        if begins_failure(line) && self.count < FAILURES_MAX {
             (self.count, self.lines_left) = (self.count + 1, LINES_MAX);
         } else if ["stack backtrace:", "note: run with", "---- ", "failures:"]
             .iter()
@@ -101,6 +109,18 @@ mod tests {
         let output = "test a ... FAILED\n---- a stdout ----\n\nthread 'a' (7) panicked at a.rs:1:1:\nfirst\n\nsecond\n\
                       stack backtrace:\n  0: a\n\nfailures:\n    a\n";
         assert_eq!(read(output).1.messages, ["thread 'a' (7) panicked at a.rs:1:1:", "first", "second"]);
+    }
+
+    #[test]
+    fn failures_of_browser_tests_and_scripts_are_found() {
+        for first in
+            ["  1) [parallel] › a.mjs", " FAIL  tests/a.test.ts", "Traceback (most recent call last):"]
+        {
+            assert_eq!(
+                read(&format!("  ✓  2 [parallel] › b.mjs\n{first}\ncause\n")).1.messages,
+                [first, "cause"]
+            );
+        }
     }
 
     #[test]
