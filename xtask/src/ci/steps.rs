@@ -117,6 +117,7 @@ pub(super) fn every() -> Vec<Step> {
             needs: "root sipp baresip espeak-ng",
             ..step("phones", true, Work::Shell("tests/clients/ringing/run lines"))
         },
+        step("delivery", true, Work::Shell("tests/clients/delivery/run")),
         step("desktop", true, Work::Shell("desktop/check")),
         // Clippy locks the build folder. The outage drill builds nothing, and mostly waits.
         background(

@@ -51,7 +51,7 @@ const SUITES: &[(&str, &str, &str)] = &[
         "cargo build --locked --manifest-path desktop/Cargo.toml --target-dir desktop/target && desktop/tests/lifecycle.py desktop/target/debug/alphorn-desktop",
         "dbus-daemon openbox pgrep xdotool xprop xset Xvfb",
     ),
-    ("delivery", "tests/clients/delivery/run", ""),
+    ("more-deliveries", "tests/clients/delivery/run --only simulation --seed 2 3 4", ""),
     ("evacuation", "tests/clients/ringing/run evacuation", "root baresip espeak-ng mmdebstrap chromium"),
     ("hooks", "tests/clients/hooks/run", "venv prometheus-alertmanager"),
     (
