@@ -8,7 +8,7 @@ use alphorn_http::{App, Json, Result, usernames};
 use alphorn_model::{
     ErrorCode, OwnedUserId, Refusal,
     text::fold,
-    work_profile::{DEPARTMENT, EMAIL, EXTENSION, PHONE, ROLE, SITE},
+    work_profile::{DEPARTMENT, EMAIL, EXTENSION, LANGUAGE, PHONE, ROLE, SITE},
 };
 use alphorn_store::Reader;
 use schemars::JsonSchema;
@@ -63,7 +63,7 @@ pub(super) struct ImportedRow {
     phone: Option<String>,
     /// The effect.
     effect: RowEffect,
-    /// What changes for an existing person: `display_name`, `department`, `role`, `site`, `phone`, `extension`, `email`, `groups`.
+    /// What changes for an existing person: `display_name`, `department`, `role`, `site`, `phone`, `extension`, `email`, `language`, `groups`.
     changes: Vec<&'static str>,
     /// Why the person cannot be imported.
     problem: Option<ImportProblem>,
@@ -128,6 +128,7 @@ fn field_name(key: &str) -> &'static str {
         PHONE => "phone",
         EXTENSION => "extension",
         EMAIL => "email",
+        LANGUAGE => "language",
         _ => "display_name",
     }
 }
@@ -218,6 +219,7 @@ fn plan(
         (PHONE, row.phone.as_ref()),
         (EXTENSION, row.extension.as_ref()),
         (EMAIL, row.email.as_ref()),
+        (LANGUAGE, row.language.as_ref()),
     ];
     // Empty cells change nothing.
     let given = fields.into_iter().filter_map(|(key, value)| Some((key, value?.trim().to_owned())));

@@ -56,6 +56,9 @@ pub(super) struct ImportRow {
     /// The e-mail address.
     #[serde(default)]
     pub(super) email: Option<String>,
+    /// The language of alerts, as a tag such as `fr` or `de-CH`.
+    #[serde(default)]
+    pub(super) language: Option<String>,
     /// The names of groups to which the person is added. Missing groups are created. If the department changes and is one of
     /// these groups, the person leaves the group with the name of the former department.
     #[serde(default)]
@@ -108,6 +111,7 @@ impl ImportRow {
             &given(&self.department),
             &given(&self.role),
             &given(&self.site),
+            &given(&self.language),
             &phone,
             &given(&self.extension),
             &email,

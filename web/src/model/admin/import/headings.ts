@@ -15,6 +15,7 @@ export const COLUMN_FIELDS = [
     "phone",
     "extension",
     "email",
+    "language",
     "rooms",
     "status",
     "disabled",
@@ -62,6 +63,8 @@ const HEADINGS: Record<ColumnField, string> = {
     email: `email mail emailaddress emailadresse mailadresse primarysmtpaddress courriel adresseemail adressemail
         adressedemessagerie adresseelectronique postaelettronica indirizzoemail indirizzopostaelettronica
         indirizzodipostaelettronica windowsemailaddress proxyaddresses`,
+    language: `preferredlanguage language correspondencelanguage sprache korrespondenzsprache bevorzugtesprache langue
+        languedecorrespondance languepreferee lingua linguadicorrispondenza linguapreferita`,
     rooms: `room rooms group groups channel channels raum raume raeume gruppe gruppen kanal kanale salon salons salle
         salles groupe groupes canal canaux stanza stanze gruppo gruppi canale canali`,
     status: `enabled accountenabled active isactive status accountstatus employeestatus employmentstatus

@@ -1,4 +1,5 @@
-/** Converts the rows of a table to the people that the server imports. */
+/** Converts the rows of a table to the people that the server import { readLanguage } from "./languages.ts";
+imports. */
 import { isValidUsername, proposeUsername } from "../accounts.ts";
 import type { Columns } from "./columns.ts";
 import type { ColumnField } from "./headings.ts";
@@ -20,6 +21,7 @@ export interface ImportedPerson {
     phone: string | null;
     extension?: string;
     email: string | null;
+    language?: string;
     groups: string[];
 }
 
@@ -146,6 +148,7 @@ function readPerson(texts: Texts, departmentRooms: boolean): Omit<PersonLine, "l
                 null,
             extension: [...values("extension"), ...values("phone")].find((number) => /^\D*(\d\W?){2,6}$/.test(number)),
             email: email || null,
+            language: readLanguage(value("language")),
             groups: [...new Set(groups.filter(Boolean))],
         },
         employeeNumber: value("employeeNumber").replace(/^0+/, ""),

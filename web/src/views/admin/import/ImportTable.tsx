@@ -62,6 +62,7 @@ const CHANGES: Record<string, TranslationKey> = {
     phone: "adminPeople.phone",
     extension: "adminImport.extension",
     email: "adminPeople.mail",
+    language: "adminImport.language",
     groups: "adminPeople.rooms",
 };
 

@@ -17,6 +17,7 @@ export const COLUMN_LABELS: Record<ColumnField, TranslationKey> = {
     phone: "adminPeople.phone",
     extension: "adminImport.extension",
     email: "adminPeople.mail",
+    language: "adminImport.language",
     rooms: "adminPeople.rooms",
     status: "adminImport.status",
     disabled: "adminImport.disabled",
