@@ -41,6 +41,24 @@ def shared_phone(house: House) -> None:
     assert len(house.pbx.calls) == 4, [call.display for call in house.pbx.calls]
 
 
+def shared_phone_cancels_no_call_for_help(house: House) -> None:
+    house.open()
+    house.connect()
+    for name in ("amsler", "brunner"):
+        house.hire(name, extension="4100")
+    alert = house.alert("fire", check_in=True, answers=["safe", "help", "away"])
+
+    call = house.pbx.pick_up("4100")
+    call.expect("fire")
+    for choice, response in ((2, "recorded"), (1, "cannot be cancelled")):
+        call.press(choice)
+        call.expect("brunner")
+        call.press(1)
+        call.expect(response)
+
+    assert house.answers(alert) == {"amsler": 2}
+
+
 def next_number(house: House) -> None:
     house.open()
     house.connect()
@@ -201,6 +219,7 @@ SCENARIOS = [
     hanging_speech,
     failing_speech,
     shared_phone,
+    shared_phone_cancels_no_call_for_help,
     next_number,
     busy_phone_is_called_again,
     attempts_are_not_arrivals,

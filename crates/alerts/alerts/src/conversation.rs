@@ -176,6 +176,11 @@ impl<'a> Conversation<'a> {
         let (user, label) = match &self.listeners {
             Listeners::Owner(user) => (user, texts.recorded.to_owned()),
             Listeners::Shared(people) => match self.identify(call, people).await {
+                // One wrong key must not mark a colleague who needs help as safe.
+                Some(person) if !needs_help && self.has_called_for_help(person).await => {
+                    let response = HelpTexts::of(plan.language).cannot_cancel.replace("{name}", &person.name);
+                    return self.say(call, &response, CORRECTION_PAUSE).await.map(Some);
+                }
                 Some(person) => (&person.user_id, format!("{}, {}", person.name, texts.recorded)),
                 None if needs_help => return self.call_officers(call, people).await.map(Some),
                 None => return self.say(call, texts.not_recorded, CORRECTION_PAUSE).await.map(Some),
@@ -203,6 +208,15 @@ impl<'a> Conversation<'a> {
             Err(_) => texts.not_recorded.to_owned(),
         };
         self.say(call, &response, CORRECTION_PAUSE).await.map(Some)
+    }
+
+    async fn has_called_for_help(&self, person: &Person) -> bool {
+        let id = self.alert.id.clone();
+        let user = person.user_id.clone();
+        let read = self.alerts.read(move |reader| {
+            Ok(reader.recipient(&id, &user)?.is_some_and(|recipient| recipient.choice() == NEED_HELP))
+        });
+        self.alert.plan.check_in && read.await.unwrap_or(true)
     }
 
     /// Asks who is at a shared phone. Each person keeps their key, so pressing the same one again answers for nobody else.
