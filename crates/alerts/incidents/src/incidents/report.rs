@@ -1,7 +1,7 @@
 //! The closing report of an incident.
 
 use alphorn_alert_tables::Incident;
-use alphorn_alert_tables::{Alert, prelude::*};
+use alphorn_alert_tables::{Alert, Recipient, prelude::*};
 use alphorn_alerts::{
     access::Access,
     audience::{RECIPIENTS_MAX, STAGES},
@@ -158,8 +158,33 @@ fn alert_rows(
                     recipient.remark.as_deref().unwrap_or_default(),
                     people,
                 ));
+                rows.extend(help_rows(reader, &recipient, texts)?);
             }
         }
+    }
+    Ok(rows)
+}
+
+/// A person's last call for help and who took it over, even if they have changed their answer since.
+fn help_rows(
+    reader: &Reader<'_>,
+    recipient: &Recipient,
+    texts: &IncidentTexts,
+) -> Result<Vec<[String; 5]>, ReadError> {
+    let Some(id) = &recipient.help_alert else { return Ok(Vec::new()) };
+    let person = Person::of_recipient(reader, recipient)?;
+    let called_at = reader.alert(id)?.map(|call| call.raised_at);
+    let mut rows = vec![row(called_at, texts.help_called, "", [Some(&person), None])];
+
+    if let Some(helper) = &recipient.helper {
+        let taken_at =
+            reader.recipient(id, helper)?.and_then(|officer| officer.answer).map(|answer| answer.at);
+        rows.push(row(
+            taken_at,
+            texts.help_taken_over,
+            "",
+            [Some(&person), Some(&Person::find(reader, helper)?)],
+        ));
     }
     Ok(rows)
 }
