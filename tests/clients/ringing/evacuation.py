@@ -138,9 +138,13 @@ def evacuate(admin: Device, phones: list[Handset], browser: Browser) -> None:
     olga.hears(INSTRUCTION)
     olga.answer("3", "I am not there")
 
+    laundry.pick_up()
+    laundry.hears(INSTRUCTION)
+    laundry.answer("1", "I am outside")
+
     browser.step("alerted", TITLE)
     browser.step("presses", "I am outside")
-    until("the board is right", lambda: answers(admin, board) == {"nina": 1, "olga": 3, "lars": 1})
+    until("the board is right", lambda: answers(admin, board) == {"nina": 1, "olga": 3, "lars": 1, PLACE: 1})
 
     admin.call("POST", f"{board}/updates", {"transaction_id": "stairs", "text": UPDATE})
     all_get(UPDATE, phones, browser)

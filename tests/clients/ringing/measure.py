@@ -4,6 +4,7 @@ import itertools
 import re
 import socket
 import struct
+import subprocess
 import time
 from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
@@ -16,19 +17,25 @@ from staff import add_place, alert, connect, hire, spawn
 CALLS, SO_TIMESTAMP = 100, 29
 
 
+def memory_kb(watchdog):
+    """That of the watchdog and the program which it has started."""
+    processes = [watchdog, *subprocess.check_output(["pgrep", "-P", str(watchdog)], text=True).split()]
+    return sum(int(re.search(r"RssAnon:\s*(\d+)", Path(f"/proc/{process}/status").read_text())[1]) for process in processes)
+
+
 def one_desk():
     desk, delays = Desk(folder, "linux"), []
     desk.install_deb(SERVER=SERVER, AUTHORITY=announce(folder, machine), PLACE_KEY=add_place(admin, "Desk"))
-    status = Path(f"/proc/{desk.start(*desk.command, '--background').pid}/status")
+    watchdog = desk.start(*desk.command, "--background").pid
     until("connected", lambda: admin.call("GET", f"{ALERTS}/places")["places"][0]["status"] == "connected")
-    before = re.search(r"RssAnon:\s*(.*)", status.read_text())[1]
+    before = memory_kb(watchdog)
     for number in range(5):
         start, count = time.monotonic(), len(desk.tones)
         board = alert(admin, f"Alert {number}")
         delays.append(round(until("sound", lambda count=count: desk.tones[count:])[0][0] - start, 2))
         admin.call("POST", f"{board}/end", {})
         until("quiet", desk.is_quiet)
-    say(f"seconds until the sound: {delays}; own memory: {before} before, " + re.search(r"RssAnon:\s*(.*)", status.read_text())[1] + " after")
+    say(f"seconds until the sound: {delays}; own memory: {before} kB before, {memory_kb(watchdog)} kB after")
 
 
 def many_calls():
