@@ -227,7 +227,7 @@ async function scene({ server, browser }) {
     await look(phone, "alerts-withdrawn");
     await button(withdrawal, "Verstanden").click();
     await withdrawal.waitFor({ state: "detached" });
-    assert.equal(await desk.getByText("+ 2 minutes").count(), 0);
+    await desk.getByText("+ 2 minutes").first().waitFor({ state: "detached" });
     await until("the withdrawal by SMS", () => texts.some((text) => text.startsWith("DRILL - WITHDRAWN")));
 
     await open(desk, "Wall display");

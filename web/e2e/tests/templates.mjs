@@ -64,7 +64,7 @@ async function connectPhones(page, api) {
     await button(page, "Add a place").click();
     await page.getByLabel("Name", { exact: true }).fill("Lobby");
     await page.getByLabel("Extension or phone number").fill("4444");
-    await page.getByLabel("A computer there").uncheck();
+    assert.equal(await page.getByLabel("A computer there").isChecked(), false);
     await button(page, "Save").click();
     await page.getByText("Phone 4444 · number not allowed").waitFor();
     await lookAtBothWidths(page, "place-phone");

@@ -8,6 +8,7 @@ import { FormDialog } from "../../parts/controls.tsx";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { MeetingButton } from "../MeetingButton.tsx";
 import { TakenSteps } from "../StepList.tsx";
+import { Headcount } from "./Figures.tsx";
 
 export type BoardAction = "update" | "escalate" | "end" | "withdraw";
 
@@ -133,6 +134,7 @@ function ClosingDialog({ board, how, onClose }: DialogProps & { how: keyof typeo
             submit={(api) => api.close(board.alert.id, how, note)}
             onClose={onClose}
         >
+            {board.check_in && <Headcount board={board} />}
             <p>{t(hint)}</p>
             <Field
                 label={t("alerts.note")}

@@ -101,7 +101,8 @@ function PlaceDialog({
     const t = useTranslation();
     const [place, setPlace] = useState(draft.place);
     const isNew = !draft.place.name;
-    const [hasComputer, setHasComputer] = useState(true);
+    const [choice, setHasComputer] = useState<boolean>();
+    const hasComputer = choice ?? !place.number;
     const templates = useServerData(alertsApiOf, "templates", (api) => api.templates()).value?.templates ?? [];
     const choices = useServerData(alertsApiOf, "choices", (api) => api.choices()).value;
     const usable = templates.filter(({ id, can_send }) => can_send || id === draft.place.help_template);
