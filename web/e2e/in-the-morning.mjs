@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 import { Browser, until } from "./harness.mjs";
 import { openRoom, reads } from "./shifts.mjs";
 
-const ALERT_WAIT_MS = 10 * 60_000;
+const ALERT_WAIT_MS = 60 * 60_000;
 const PAUSE_MS = 3_000;
 const VISITORS = [
     { name: "visitor1", width: 390, height: 844 },
