@@ -75,7 +75,12 @@ async fn the_officers_learn_where_help_is_needed_and_one_report_covers_alert_and
     let id = officer.get(&alert).await.expect_ok()["incident"].as_str().unwrap().to_owned();
     server.run_async(&["incident", "close", &id, "Over", "--from", "officer"]).await;
     let report = String::from_utf8(server.run_async(&["incident", "report", &id]).await.stdout).unwrap();
-    for expected in ["Call the fire brigade", "I need help<td>Roof<td>nurse0", "No answer<td><td>officer"] {
+    for expected in [
+        "Call the fire brigade",
+        "I need help<td>Roof<td>nurse0",
+        "No answer<td><td>officer",
+        "Call for help taken over<td><td>nurse0",
+    ] {
         assert!(report.contains(expected), "{expected} in {report}");
     }
 }
@@ -136,6 +141,45 @@ async fn a_lockdown_is_silent_and_a_reworded_template_loses_the_standard_transla
     let mut evacuation = first().await;
     assert_eq!(evacuation["translations"].as_array().unwrap().len(), 3);
     evacuation["text"] = "Stay on the ward.".into();
-    officer.put(&format!("{ALERTS}/templates/evacuation-en"), evacuation).await.expect_ok();
+    officer.put(&format!("{ALERTS}/templates/evacuation-en"), evacuation.clone()).await.expect_ok();
     assert_eq!(first().await["translations"], Value::Null);
+
+    evacuation["text"] = "Leave now.".into();
+    officer
+        .put(&format!("{ALERTS}/templates/evacuation-en?translations_checked=true"), evacuation)
+        .await
+        .expect_ok();
+    assert_eq!(first().await["translations"].as_array().unwrap().len(), 3);
+}
+
+#[tokio::test]
+async fn drills_wait_for_the_end_of_a_lockdown_and_senders_of_real_alerts_are_warned() {
+    let (_server, _providers, officer, [_anna]) = hospital("").await;
+    let lockdown = send_standard(&officer, "lockdown-en").await;
+    let drill = json!({ "plan": plan("Drill"), "drill": true });
+
+    try_raise(&officer, drill.clone()).await.expect_status(409);
+    for test in ["test", "rehearsal"] {
+        officer.post(&format!("{ALERTS}/readiness/{test}"), json!({})).await.expect_status(409);
+    }
+
+    let preview = officer
+        .post(&format!("{ALERTS}/audiences/preview"), json!({ "audience": [{ "kind": "everybody" }] }))
+        .await;
+    assert_eq!(preview.expect_ok()["during_lockdown"], true);
+    raise(&officer, plan("Fire")).await;
+
+    officer.post(&format!("{lockdown}/end"), json!({})).await.expect_ok();
+    try_raise(&officer, drill).await.expect_ok();
+}
+
+#[tokio::test]
+async fn an_imported_person_who_never_signs_in_is_alerted_in_their_language() {
+    let (_server, providers, officer, []) = hospital("").await;
+    let claire =
+        json!({ "username": "claire", "display_name": "Claire", "phone": number(7), "language": "fr" });
+    officer.post("/_alphorn/admin/v1/people/import", json!({ "people": [claire] })).await.expect_ok();
+
+    send_standard(&officer, "evacuation-en").await;
+    until("her text message", async || numbers(&providers, "Quittez") == [number(7)]).await;
 }

@@ -187,6 +187,10 @@ pub async fn raise(engine: &Engine, actor: Actor, sender: String, new: NewAlert)
             }
             return Ok((Vec::new(), id.clone()));
         }
+        if new.drill && !new.only_me && !plan.silent {
+            crate::lockdown::check_drill(reader, now)?;
+        }
+
         let mut open = reader.alerts_from(&sender, true, Position::END, 4 * OPEN_ALERTS_MAX)?;
         open.retain(|alert| is_emergency(&alert.plan, alert.drill) == is_emergency(&plan, drill));
         if open.len() >= OPEN_ALERTS_MAX {

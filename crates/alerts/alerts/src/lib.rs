@@ -29,6 +29,7 @@ mod incoming;
 pub mod link;
 mod link_page;
 mod locations;
+mod lockdown;
 pub mod meetings;
 pub mod message;
 mod metrics;

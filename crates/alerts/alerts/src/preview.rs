@@ -93,6 +93,9 @@ pub(crate) struct Preview {
     /// The other sites in the audience.
     #[serde(skip_deserializing)]
     pub(crate) sites: Vec<SiteState>,
+    /// Whether a real silent alert is open at one of the sites, so that a sound could endanger people.
+    #[serde(default)]
+    during_lockdown: bool,
 }
 
 impl Preview {
@@ -133,7 +136,7 @@ impl Preview {
                 }
             }
         }
-        Ok(preview)
+        Ok(Self { during_lockdown: crate::lockdown::is_active(reader, now)?, ..preview })
     }
 
     const fn count_of(&mut self, channel: Channel) -> &mut u32 {
@@ -165,6 +168,7 @@ impl Preview {
         ] {
             *sum = sum.saturating_add(count);
         }
+        self.during_lockdown |= other.during_lockdown;
         self.unreachable_people.extend(other.unreachable_people);
         self.unreachable_people.truncate(UNREACHABLE_NAMES_MAX);
         other

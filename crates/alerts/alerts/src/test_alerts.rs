@@ -114,6 +114,8 @@ impl Alerts {
             if reader.alert(&id)?.is_some() {
                 return Ok((Vec::new(), id.clone()));
             }
+            crate::lockdown::check_drill(reader, now)?;
+
             let mut plan = test_plan(language, is_rehearsal, reader.feature_level()?);
             let substitutes = [officers(reader)?, reader.administrators(1)?].concat();
             plan.duty_officer =

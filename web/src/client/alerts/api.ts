@@ -57,7 +57,8 @@ export class AlertsApi {
     report = async (id: string) => (await this.#send("GET", `/${segment(id)}/report`)).text();
 
     templates = () => this.#call("GET", "/templates");
-    saveTemplate = (id: string, plan: Plan) => this.#call("PUT", `/templates/${segment(id)}`, plan);
+    saveTemplate = (id: string, plan: Plan) =>
+        this.#call("PUT", `/templates/${segment(id)}?translations_checked=true`, plan);
     deleteTemplate = (id: string) => this.#call("DELETE", `/templates/${segment(id)}`);
     speech = (plan: Plan) => this.#call("POST", "/speech", { plan });
     choices = () => this.#call("GET", "/audiences");

@@ -9,7 +9,7 @@ use alphorn_model::{
 };
 use http::Method;
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::request::{Request, Session};
 use crate::queries::Queries as _;
@@ -70,12 +70,20 @@ async fn list(Request { session, .. }: Request) -> Result<TemplateList> {
     read.await
 }
 
-async fn save(Request { session, path, mut body, .. }: Request<String, Empty, Plan>) -> Result<Empty> {
+#[derive(Deserialize, JsonSchema)]
+struct SaveQuery {
+    /// Whether a person has checked the translations. Otherwise, a reworded template loses those that are still the standard ones.
+    #[serde(default)]
+    translations_checked: bool,
+}
+
+async fn save(
+    Request { session, path, query, mut body, .. }: Request<String, SaveQuery, Plan>,
+) -> Result<Empty> {
     let id = path.clone();
     let stored = session.read(move |reader, _| Ok(reader.alert_template(&id)?)).await?;
 
-    // Whoever rewords a standard template must not leave its old words in the other languages. A further request can add them again.
-    if stored.map(Translation::from) != Some(body.clone().into()) {
+    if !query.translations_checked && stored.map(Translation::from) != Some(body.clone().into()) {
         crate::standard_plans::all()
             .for_each(|standard| crate::plan::drop_outdated_translations(&mut body, &standard));
     }

@@ -145,6 +145,12 @@ impl Outbox {
         let mut due = reader.due_deliveries(self.channel, now, EXAMINED_MAX.max(demand.all), EXAMINED_MAX)?;
         due.retain(|delivery| !demand.taken.contains(&delivery.key));
 
+        let is_drill_call =
+            |delivery: &Delivery| self.channel == Channel::Voice && delivery.priority >= Priority::SmallDrill;
+        if due.iter().any(is_drill_call) && crate::lockdown::is_active(reader, now)? {
+            due.retain(|delivery| !is_drill_call(delivery));
+        }
+
         let next_round = match reader.pending_deliveries(self.channel, 1)? {
             0 => NextRound::OnTrigger,
             _ if due.is_empty() => NextRound::Within(POLL_INTERVAL),

@@ -7,7 +7,7 @@ import { useTranslation } from "../../useTranslation.ts";
 import { obstacleText, SITE_PROBLEM_LABELS } from "../../parts/alertLabels.ts";
 import type { ServerData } from "../../data/useServerData.ts";
 
-export function Reach({ preview }: { preview: ServerData<Schemas["Preview"]> }) {
+export function Reach({ preview, isSilent }: { preview: ServerData<Schemas["Preview"]>; isSilent?: boolean }) {
     const t = useTranslation();
     const { value, error } = preview;
     if (!value) return <ErrorLine error={error} />;
@@ -16,7 +16,7 @@ export function Reach({ preview }: { preview: ServerData<Schemas["Preview"]> }) 
         ["alerts.withDevice", value.with_device],
         ["alerts.withEmail", value.with_email],
         ["alerts.withSms", value.with_sms],
-        ...(value.with_voice > 0 ? ([["alerts.withVoice", value.with_voice]] as const) : []),
+        ...(value.with_voice > 0 && !isSilent ? ([["alerts.withVoice", value.with_voice]] as const) : []),
     ] as const;
     return (
         <>

@@ -94,8 +94,13 @@ export function SendPanel({ plan, leftOut, request, validate }: Props) {
                     ))}
                 </ol>
             </div>
-            <Reach preview={preview} />
+            <Reach preview={preview} isSilent={plan.silent} />
             <Consequences plan={plan} leftOut={leftOut} />
+            {preview.value?.during_lockdown && !plan.silent && (
+                <p className="al-note critical" role="alert">
+                    {t("alerts.duringLockdown")}
+                </p>
+            )}
             {isOutage && <p className="al-note offline">{t("alerts.outageSend")}</p>}
             <Switch label={t("alerts.drill")} hint={t("alerts.drillHint")} checked={drill} onChange={setDrill} />
             {action.error && <ErrorText text={`${t("alerts.sendFailed")} ${action.error}`} />}

@@ -15,10 +15,8 @@ import { FormDialog } from "../../parts/controls.tsx";
 import { useInbox, useAlertAction, alertsApiOf } from "../../data/useAlerts.ts";
 import { useServerData } from "../../data/useServerData.ts";
 import { finishedPlan, lostLanguages, type Draft } from "../../../client/alerts/translations.ts";
-import { toasts } from "../../../design/Toasts.tsx";
 import { languageNames } from "../../parts/alertLabels.ts";
 import { TemplateGaps, hasGap } from "../../parts/TemplateGaps.tsx";
-import { logged } from "../../../model/failureLog.ts";
 
 const EXAMPLES = [
     ["critical", "alerts.exampleCodeTeam", "alerts.exampleCodeTeamText"],
@@ -85,15 +83,6 @@ function Gaps({ id }: { id?: string }) {
     );
 }
 
-/** Returns the languages that the server has removed: it keeps no standard translation with another wording. */
-async function store(api: AlertsApi, knownId: string | undefined, plan: Plan): Promise<string[]> {
-    const id = knownId ?? unusedId(plan.title, (await api.templates()).templates, "template");
-    await api.saveTemplate(id, plan);
-
-    const stored = (await api.templates().catch(logged("TemplatesPage", null)))?.templates.find((one) => one.id === id);
-    return lostLanguages(plan, stored?.plan ?? plan);
-}
-
 const showList = (): void => router.go({ page: "alerts", section: "templates" }, "replace");
 
 function TemplateEditor({ id, initial }: { id?: string; initial: Plan }) {
@@ -107,8 +96,8 @@ function TemplateEditor({ id, initial }: { id?: string; initial: Plan }) {
     const audience = firstAudience(plan, id);
     const preview = useServerData(alertsApiOf, JSON.stringify(audience), (api) => api.preview(audience));
     const save = async (api: AlertsApi): Promise<void> => {
-        const languages = languageNames(await store(api, id, finishedPlan(plan)), language);
-        if (languages) toasts.show({ title: t("alerts.translationsRemoved", { languages }) });
+        const target = id ?? unusedId(plan.title, (await api.templates()).templates, "template");
+        await api.saveTemplate(target, finishedPlan(plan));
         showList();
     };
     return (
@@ -128,7 +117,7 @@ function TemplateEditor({ id, initial }: { id?: string; initial: Plan }) {
                 {audience.audience.length === 0 ? (
                     <p className="al-note info">{t("alerts.needsRecipients")}</p>
                 ) : (
-                    <Reach preview={preview} />
+                    <Reach preview={preview} isSilent={plan.silent} />
                 )}
                 {unfinished && (
                     <p className="al-note urgent">{t("alerts.checkTranslations", { languages: unfinished })}</p>
