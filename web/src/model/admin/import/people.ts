@@ -1,8 +1,8 @@
-/** Converts the rows of a table to the people that the server import { readLanguage } from "./languages.ts";
-imports. */
+/** Converts the rows of a table to the people that the server imports. */
 import { isValidUsername, proposeUsername } from "../accounts.ts";
 import type { Columns } from "./columns.ts";
 import type { ColumnField } from "./headings.ts";
+import { readLanguage } from "./languages.ts";
 import { isHonorific, longUsername, readName } from "./names.ts";
 import { hasLeft, isDisabled, isInactive, isNotStaff } from "./status.ts";
 import type { TableRow } from "./table.ts";
