@@ -8,6 +8,7 @@ use alphorn_tests::sms::SmsGateway;
 use serde_json::{Value, json};
 
 use super::{answer, hospital, link_of, numbers, submit, text_of};
+use crate::admin_api::administrator;
 
 async fn send_standard(officer: &User, template: &str) -> String {
     officer.post(&format!("{ALERTS}/readiness/templates"), json!({ "language": "en" })).await.expect_ok();
@@ -175,11 +176,40 @@ async fn drills_wait_for_the_end_of_a_lockdown_and_senders_of_real_alerts_are_wa
 
 #[tokio::test]
 async fn an_imported_person_who_never_signs_in_is_alerted_in_their_language() {
-    let (_server, providers, officer, []) = hospital("").await;
+    let (server, providers, officer, []) = hospital("").await;
+    let root = administrator(&server).await;
     let claire =
         json!({ "username": "claire", "display_name": "Claire", "phone": number(7), "language": "fr" });
-    officer.post("/_alphorn/admin/v1/people/import", json!({ "people": [claire] })).await.expect_ok();
+    root.post("/_alphorn/admin/v1/people/import", json!({ "people": [claire] })).await.expect_ok();
 
     send_standard(&officer, "evacuation-en").await;
     until("her text message", async || numbers(&providers, "Quittez") == [number(7)]).await;
+}
+
+#[tokio::test]
+async fn an_end_says_that_a_newer_alert_is_still_in_force() {
+    let (_server, providers, officer, [_anna]) = hospital("").await;
+    let first = raise(&officer, plan("Fire")).await;
+    let second = raise(&officer, plan("Smoke")).await;
+    until("both", async || ["Fire", "Smoke"].iter().all(|title| numbers(&providers, title).len() == 1)).await;
+
+    officer.post(&format!("{first}/withdraw"), json!({})).await.expect_ok();
+    until("the withdrawal", async || numbers(&providers, "WITHDRAWN: Fire").len() == 1).await;
+    officer.post(&format!("{second}/end"), json!({})).await.expect_ok();
+    until("the all-clear", async || numbers(&providers, "ENDED: Smoke").len() == 1).await;
+
+    let warnings = providers.sms.messages("still in force");
+    assert!(matches!(&warnings[..], [only] if only.text.contains("Fire")));
+}
+
+#[tokio::test]
+async fn readiness_names_a_lockdown_that_no_device_would_show() {
+    let (_server, _providers, officer, []) = hospital("").await;
+    set_profile(&officer, "phone", &number(9)).await;
+    officer.post(&format!("{ALERTS}/readiness/templates"), json!({ "language": "en" })).await.expect_ok();
+
+    let state = officer.get(&format!("{ALERTS}/readiness")).await.expect_ok();
+    let runs = state["template_runs"].as_array().unwrap();
+    let gaps = Vec::from_iter(runs.iter().filter(|run| run["reaches_few"] == true).map(|run| &run["id"]));
+    assert_eq!(gaps, ["lockdown-en"], "{state}");
 }

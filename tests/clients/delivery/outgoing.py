@@ -3,7 +3,7 @@
 import time
 from contextlib import suppress
 
-from house import House, Refused
+from house import OWN_NUMBER, House, Refused
 from pbx import CallToPhone, key_for
 from speech import RATE
 from waiting import until
@@ -57,6 +57,56 @@ def shared_phone_cancels_no_call_for_help(house: House) -> None:
         call.expect(response)
 
     assert house.answers(alert) == {"amsler": 2}
+
+
+def colleague_does_not_stand_for_the_absent(house: House) -> None:
+    house.open()
+    house.connect()
+    for name in ("amsler", "brunner"):
+        house.hire(name, extension="4100")
+    alert = house.alert("fire")
+
+    call = house.pbx.pick_up("4100")
+    call.expect("fire")
+    call.press(1)
+    call.press(key_for("amsler", call.expect("amsler")))
+    call.expect("recorded")
+    call.hang_up()
+
+    house.post(f"/{alert}/end", note="come back")
+    call = house.pbx.pick_up("4100")
+    call.expect("come back")
+    call.press(1)
+    until("the board lists who may have left", lambda: "amsler" in house.recipients(alert, "?untold=true"))
+
+
+def missed_update_comes_with_the_next(house: House) -> None:
+    house.open()
+    house.connect(registers=True, call_back=True)
+    house.hire("amsler", extension="4100")
+    alert = house.alert("fire")
+
+    call = house.pbx.pick_up("4100")
+    call.expect("fire")
+    call.press(1)
+    call.expect("recorded")
+    call.hang_up()
+
+    for news, expected in (("upstairs", "upstairs"), ("hurry", "upstairs"), (None, "come back")):
+        if news:
+            house.run(f"alert update {alert} {news} --from admin")
+        else:
+            house.post(f"/{alert}/end", note="come back")
+        voicemail = house.pbx.pick_up("4100")
+        voicemail.expect(expected)
+        voicemail.hang_up()
+        until("the board has the gap", lambda: house.get(f"/{alert}")["untold"] == 1)
+        until("the outbox is empty", lambda: house.get(f"/{alert}")["follow_ups_waiting"] == 0)
+
+    call = house.pbx.dial("4100", OWN_NUMBER)
+    call.expect("come back")
+    call.press(1)
+    until("calling back closes the gap", lambda: house.get(f"/{alert}")["untold"] == 0)
 
 
 def next_number(house: House) -> None:
@@ -220,6 +270,8 @@ SCENARIOS = [
     failing_speech,
     shared_phone,
     shared_phone_cancels_no_call_for_help,
+    colleague_does_not_stand_for_the_absent,
+    missed_update_comes_with_the_next,
     next_number,
     busy_phone_is_called_again,
     attempts_are_not_arrivals,

@@ -44,7 +44,7 @@ pub(super) fn count_answer(
         if alert.plan.check_in && answer.choice == NEED_HELP {
             check_ins::request_help(write, id, user)?;
             if answer.way == AnswerWay::Sms && before.remote.is_none() && write.feature_level()? >= FIFTH {
-                deliveries::queue_one(write, &alert, Notice::Help, Channel::Sms, user)?;
+                check_ins::tell_status(write, &alert, user, &[Channel::Sms])?;
             }
         }
         check_ins::announce_helper(write, &alert)?;

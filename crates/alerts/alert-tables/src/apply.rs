@@ -214,6 +214,7 @@ pub(crate) fn apply_progress(write: &Write<'_>, fact: &AlertProgressFact) -> Res
 
 fn end_attempt(write: &Write<'_>, key: &DeliveryKey, outcome: DeliveryOutcome) -> Result<()> {
     follow_ups::note_outcome(write, key, outcome)?;
+    follow_ups::note_release(write, key, outcome)?;
     deliveries::end_attempt(write, key, outcome)?;
 
     // A rehearsal must not use up the budget of real alerts.

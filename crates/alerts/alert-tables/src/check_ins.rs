@@ -1,7 +1,7 @@
 //! The people who need help according to a check-in. The officers learn where they are, and they learn who takes over.
 
 use alphorn_model::{
-    alert::{AlertUpdate, NEED_HELP, Notice},
+    alert::{AlertUpdate, Channel, NEED_HELP, Notice},
     feature_level::FIFTH,
 };
 use alphorn_store::{Result, Write};
@@ -15,6 +15,9 @@ use crate::{
 
 /// How often one person can alert the officers in one check-in, by changing their answer.
 const REQUESTS_MAX: u32 = 3;
+
+/// Most notices about one person's call for help outside the chat. They need no budget.
+const NOTICES_MAX: u8 = 10;
 
 /// Most locations that one alert passes on to the officers, and most of one person. The board has the latest of everybody.
 const LOCATIONS_MAX: usize = 50;
@@ -87,9 +90,26 @@ pub(super) fn announce_helper(write: &Write<'_>, call: &Alert) -> Result<()> {
             continue;
         }
         recipients::update(write, &check_in.id, user, |recipient| recipient.helper.clone_from(&helper))?;
-        for channel in deliveries::tried_channels(write, &check_in.id, user)? {
-            deliveries::queue_one(write, &check_in, Notice::Help, channel, user)?;
-        }
+        tell_status(write, &check_in, user, &deliveries::tried_channels(write, &check_in.id, user)?)?;
+    }
+    Ok(())
+}
+
+/// Tells somebody how their call for help stands.
+pub(super) fn tell_status(
+    write: &Write<'_>,
+    check_in: &Alert,
+    user: &str,
+    channels: &[Channel],
+) -> Result<()> {
+    let mut count = 0;
+    recipients::update(write, &check_in.id, user, |recipient| {
+        count = recipient.help_notices.unwrap_or(0).saturating_add(1);
+        recipient.help_notices = Some(count);
+    })?;
+
+    for &channel in channels.iter().filter(|channel| count <= NOTICES_MAX || **channel == Channel::Chat) {
+        deliveries::queue_one(write, check_in, Notice::Help, channel, user)?;
     }
     Ok(())
 }

@@ -31,6 +31,10 @@ const TURNS_MAX: usize = 16;
 const RECALLS_MAX: u32 = 2;
 const RECALL_PAUSE_MS: TimestampMs = 120_000;
 
+/// A missed call raises `failures` to the next multiple of this, so that busy lines and errors use up no further calls.
+/// A message expires long before it has failed that often.
+const FAILURES_PER_RECALL: u32 = 100_000;
+
 const BY_KEY: &str = "alert = ?1 AND user = ?2 AND channel = ?3 AND notice = ?4 AND cause = ?5";
 
 /// A message that has to be sent.
@@ -42,7 +46,7 @@ pub struct Delivery {
     pub queued_at: TimestampMs,
     /// Whether an attempt has started and has no result, so that the person may already have the message.
     pub in_doubt: bool,
-    /// The number of attempts that have failed.
+    /// Grows with each attempt that has failed.
     pub failures: u32,
     /// Its rank.
     pub priority: Priority,
@@ -59,8 +63,8 @@ pub(super) enum Selection {
     UnansweredWithoutDevice,
     /// Those who have not answered and may have received the alert on the channel.
     UnansweredAndTried,
-    /// Those who have answered and may have received the alert on the channel.
-    AnsweredAndTried,
+    /// Those who have answered or missed their release, and may have received the alert on the channel.
+    UnreleasedAndTried,
     /// Those who may have received the alert on the channel.
     Tried,
 }
@@ -186,7 +190,9 @@ pub(super) fn queue(
             "choice = 0 AND NOT EXISTS (SELECT 1 FROM devices WHERE user = r.user)"
         }
         Selection::UnansweredAndTried => "choice = 0 AND tried & (1 << ?2)",
-        Selection::AnsweredAndTried => "choice != 0 AND tried & (1 << ?2)",
+        Selection::UnreleasedAndTried => {
+            "(choice != 0 OR recipient ->> '$.knows_release' = 0) AND tried & (1 << ?2)"
+        }
         Selection::Tried => "tried & (1 << ?2)",
     };
 
@@ -317,7 +323,7 @@ fn recall_priority(write: &Write<'_>, key: &DeliveryKey, outcome: DeliveryOutcom
         DeliveryOutcome::Unconfirmed => key.notice == Notice::Alert,
         _ => false,
     };
-    if !is_missed || failures(write, key)?.is_none_or(|count| count >= RECALLS_MAX) {
+    if !is_missed || failures(write, key)?.is_none_or(|count| count / FAILURES_PER_RECALL >= RECALLS_MAX) {
         return Ok(None);
     }
 
@@ -334,12 +340,13 @@ fn recall_priority(write: &Write<'_>, key: &DeliveryKey, outcome: DeliveryOutcom
 pub(super) fn end_attempt(write: &Write<'_>, key: &DeliveryKey, outcome: DeliveryOutcome) -> Result<()> {
     let change = match outcome {
         DeliveryOutcome::Retrying | DeliveryOutcome::Busy => {
-            "failures = failures + 1, due = ?6 + (2000 << min(failures, 5))"
+            &format!("failures = failures + 1, due = ?6 + (2000 << min(failures % {FAILURES_PER_RECALL}, 5))")
         }
         DeliveryOutcome::Throttled => "due = ?6 + max(2000, min(64000, (?6 - queued_at) / 4))",
-        _ if let Some(rank) = recall_priority(write, key, outcome)? => {
-            &format!("failures = failures + 1, due = ?6 + {RECALL_PAUSE_MS}, priority = {rank}")
-        }
+        _ if let Some(rank) = recall_priority(write, key, outcome)? => &format!(
+            "failures = (failures / {FAILURES_PER_RECALL} + 1) * {FAILURES_PER_RECALL}, \
+                 due = ?6 + {RECALL_PAUSE_MS}, priority = {rank}"
+        ),
         _ => {
             return write
                 .run(&format!("DELETE FROM alert_deliveries WHERE {BY_KEY}"), key_parameters(key)?)

@@ -8,6 +8,7 @@ use alphorn_model::{
     alert::{Channel, DeliveryOutcome, Ending, Notice},
     fact::DeliveryKey,
     feature_level::FIFTH,
+    place::is_place,
 };
 use alphorn_store::{Result, Write};
 use serde_json::json;
@@ -29,7 +30,7 @@ pub(super) fn queue(write: &Write<'_>, alert: &Alert, notice: Notice) -> Result<
     for &channel in ALL_CHANNELS {
         // For those who were told that they are no longer needed, it has ended already.
         let are_released = alert.filled && channel != Channel::Chat && !is_withdrawn(alert);
-        let to = if are_released { Selection::AnsweredAndTried } else { Selection::Tried };
+        let to = if are_released { Selection::UnreleasedAndTried } else { Selection::Tried };
         deliveries::queue(write, alert, notice, channel, to)?;
     }
     Ok(())
@@ -86,9 +87,7 @@ pub(super) fn note_outcome(write: &Write<'_>, key: &DeliveryKey, outcome: Delive
             outcomes.insert(key.channel, outcome);
         }
 
-        is_untold = !outcomes
-            .values()
-            .any(|outcome| matches!(outcome, DeliveryOutcome::Sent | DeliveryOutcome::SharedPhone));
+        is_untold = !outcomes.values().any(|outcome| has_told(*outcome, &key.user));
         alert.untold = (alert.untold + u32::from(is_untold)).saturating_sub(u32::from(recipient.is_untold));
         recipient.is_untold = is_untold;
     })?;
@@ -104,6 +103,23 @@ pub(super) fn note_outcome(write: &Write<'_>, key: &DeliveryKey, outcome: Delive
     } else {
         Ok(())
     }
+}
+
+/// A key at a shared phone tells a place. It proves nothing about a person, who may have left.
+fn has_told(outcome: DeliveryOutcome, user: &str) -> bool {
+    outcome == DeliveryOutcome::Sent || (outcome == DeliveryOutcome::SharedPhone && is_place(user))
+}
+
+/// Notes that somebody was not told that they are no longer needed, so that updates and the end still go to them.
+pub(super) fn note_release(write: &Write<'_>, key: &DeliveryKey, outcome: DeliveryOutcome) -> Result<()> {
+    let is_release = key.notice == Notice::Filled && key.channel != Channel::Chat;
+    if !is_release || write.feature_level()? < FIFTH {
+        return Ok(());
+    }
+    recipients::update(write, &key.alert, &key.user, |recipient| {
+        let was_told = recipient.knows_release == Some(true);
+        recipient.knows_release = Some(was_told || has_told(outcome, &key.user));
+    })
 }
 
 /// Each channel is added once, because it counts as tried from then on.

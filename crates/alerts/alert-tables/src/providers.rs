@@ -4,6 +4,7 @@ use alphorn_model::{
     TimestampMs,
     alert::{Channel, Notice},
     fact::AlertProgressFact,
+    feature_level::FIFTH,
     integration::SOURCE_PREFIX,
 };
 use alphorn_store::{Reader, Result, Write};
@@ -55,9 +56,14 @@ pub(super) fn record_use(
             (channel as u8, provider, write.time, REFUSALS_MAX, REFUSES_ALL),
         )?;
     } else {
-        write.run("INSERT INTO alert_providers VALUES (?1, ?2, ?3, ?4, ?5, 0, 0, 0) ON CONFLICT DO UPDATE SET checked_at = ?3, \
-             failing_since = iif(?5 IS NULL, NULL, coalesce(failing_since, ?4)), error = ?5, refusals = 0",
-(channel as u8, provider, write.time, error.map(|_| write.time), error))?;
+        // That a phone system responds says nothing about its calls, and small alerts add up only over hours.
+        let keeps_refusals = channel == Channel::Voice && sent == 0 && write.feature_level()? >= FIFTH;
+        write.run(
+            "INSERT INTO alert_providers VALUES (?1, ?2, ?3, ?4, ?5, 0, 0, 0) ON CONFLICT DO UPDATE SET checked_at = ?3, \
+             failing_since = iif(?5 IS NULL, NULL, coalesce(failing_since, ?4)), error = ?5, \
+             refusals = iif(?6 AND error IS NULL, refusals, 0)",
+            (channel as u8, provider, write.time, error.map(|_| write.time), error, keeps_refusals),
+        )?;
     }
     add_usage(write, channel, provider, sent, failed)
 }

@@ -68,6 +68,12 @@ pub struct Recipient {
     /// Whether that has so far failed on all of them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_untold: bool,
+    /// Whether an e-mail, text message or call has told the person that they are no longer needed. `None` before the first attempt.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub knows_release: Option<bool>,
+    /// How often the person was told by e-mail, text message or call how their call for help stands.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub help_notices: Option<u8>,
     /// If the person needs help: the id of the alert that calls the officers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub help_alert: Option<String>,

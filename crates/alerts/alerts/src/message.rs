@@ -20,6 +20,9 @@ use crate::{
 };
 use crate::{queries::Queries as _, texts::HelpTexts};
 
+/// Most open alerts of a person that are compared with one that has ended.
+const OPEN_ALERTS_MAX: usize = 20;
+
 /// A message about an alert.
 pub(crate) struct Message {
     /// The first line, and the subject of an e-mail.
@@ -232,11 +235,15 @@ impl Draft<'_> {
             }
             Notice::Update => {
                 // Whoever answers this must know the alert, which may not have arrived.
-                let is_whole = self.recipient.answer.is_none() && self.occasion.channel != Channel::Chat;
+                let is_outside_chat = self.occasion.channel != Channel::Chat;
+                let is_whole = is_outside_chat && self.recipient.answer.is_none();
                 if is_whole {
                     self.add(self.alert.plan.text.clone());
+                    self.lines.extend(self.alert.has_recording.then_some(Line::Recording));
                 }
-                self.add_updates(if is_whole { 0 } else { self.occasion.since })?;
+
+                let has_missed_one = is_whole || (is_outside_chat && self.recipient.is_untold);
+                self.add_updates(if has_missed_one { 0 } else { self.occasion.since })?;
                 own.update
             }
             Notice::Filled => {
@@ -257,6 +264,7 @@ impl Draft<'_> {
                 let note = lines.pop().unwrap_or_default();
                 self.add(lines.concat());
                 self.add_in(self.written_in, note);
+                self.add_newer_alert()?;
                 label
             }
             Notice::Shortfall if self.occasion.channel == Channel::Voice => {
@@ -284,6 +292,19 @@ impl Draft<'_> {
                 HelpTexts::of(language).need_help
             }
         })
+    }
+
+    /// New alerts overtake ends, so an end can be the last thing that somebody hears in an emergency. A chat shows both.
+    fn add_newer_alert(&mut self) -> Result<(), ReadError> {
+        if self.occasion.channel == Channel::Chat {
+            return Ok(());
+        }
+
+        let open = self.reader.open_alerts_to(self.occasion.user, OPEN_ALERTS_MAX)?;
+        if open.iter().any(|other| other.is_serious() && other.position > self.alert.position) {
+            self.add(DeliveryTexts::of(self.alert.plan.language).newer_alert);
+        }
+        Ok(())
     }
 
     /// Adds the updates since a time, and the last one in any case.

@@ -239,6 +239,7 @@ pub(crate) async fn record_results(alerts: &Alerts) -> Result<NextRound, Refusal
                 AuditAction::new(Actor::server(), RESULT_ACTION).on_target(&alert.id).with("inside", inside);
             let action =
                 action.with("people", reach.people).with("reached", reach.reached).with("answered", answered);
+            let action = action.with("unconfirmed", reach.unconfirmed);
             Ok((Vec::from_iter((!reader.was_audited(&alert.id, RESULT_ACTION)?).then(|| audit(action))), ()))
         });
         decision.await?;

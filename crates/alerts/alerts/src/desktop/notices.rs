@@ -15,7 +15,12 @@ use crate::{
 
 const ALERTS_MAX: usize = 20;
 const NOTICES_MAX: usize = 20;
-const SHOWN_MS: TimestampMs = 15 * 60_000;
+
+/// How long an update is shown once a later one exists.
+const UPDATE_SHOWN_MS: TimestampMs = 15 * 60_000;
+
+/// The people of a place can be outside for a long time.
+const END_SHOWN_MS: TimestampMs = 2 * 3_600_000;
 
 #[derive(PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
@@ -48,7 +53,7 @@ impl DesktopNotice {
     pub(super) fn read(reader: &Reader<'_>, owner: &str, now: TimestampMs) -> Result<Vec<Self>, ReadError> {
         let mut notices = Vec::new();
         for alert in reader.recent_alerts_to(owner, ALERTS_MAX)? {
-            if alert.closure.as_ref().is_some_and(|closure| now > closure.at + SHOWN_MS) {
+            if alert.closure.as_ref().is_some_and(|closure| now > closure.at + END_SHOWN_MS) {
                 continue;
             }
             let recipient = reader.recipient(&alert.id, owner)?.unwrap_or_default();
@@ -71,7 +76,9 @@ impl DesktopNotice {
                     add(DesktopNoticeKind::Ended, closure.note.clone(), closure.at);
                 }
             } else if let Some(answer) = &recipient.answer {
-                for update in alert.updates.iter().filter(|update| now <= update.at + SHOWN_MS) {
+                let latest_at = alert.updates.last().map(|update| update.at);
+                let is_shown = |at| Some(at) == latest_at || now <= at + UPDATE_SHOWN_MS;
+                for update in alert.updates.iter().filter(|update| is_shown(update.at)) {
                     add(
                         DesktopNoticeKind::Update,
                         update_text(reader, update, alert.plan.language)?,

@@ -67,7 +67,11 @@ fn rehearsal(last: Option<Rehearsal>, now: TimestampMs) -> Finding {
         );
     };
     let (count, people) = (reach.reached, reach.people);
-    let found = format!("the test of {} reached {count} of {people} people", format_time(sent_at));
+    let doubt = match reach.unconfirmed {
+        0 => String::new(),
+        unconfirmed => format!(", {unconfirmed} of them without a confirmation"),
+    };
+    let found = format!("the test of {} reached {count} of {people} people{doubt}", format_time(sent_at));
     let finding = Finding::good_if(
         is_nearly_all(count, people),
         CHECK,

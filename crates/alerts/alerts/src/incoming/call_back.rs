@@ -6,9 +6,9 @@ use alphorn_alert_channels::voice::{Call, Passage, Reaction, SipCall};
 use alphorn_alert_tables::{Alert, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{
-    TimestampMs,
-    alert::{Channel, Notice},
-    fact::AlertProgressFact,
+    Position, TimestampMs,
+    alert::{Channel, DeliveryOutcome, Notice},
+    fact::{AlertProgressFact, DeliveryKey},
     place::is_place,
 };
 use alphorn_sip::IncomingCall;
@@ -60,14 +60,31 @@ pub(super) async fn tell(alerts: &Alerts, caller: &Caller, call: SipCall) -> any
             .await?;
 
         let conversation = Conversation::prepare(alerts, alert, message, user, &caller.owners).await?;
-        if conversation.hold(&mut call).await? == Reaction::HungUp {
+        let reaction = conversation.hold(&mut call).await?;
+        if alert.closure.is_some() && conversation.outcome() == DeliveryOutcome::Sent {
+            alerts.record(vec![heard_end(alert, user)]).await?;
+        }
+        if reaction == Reaction::HungUp {
             break;
         }
     }
     Ok(())
 }
 
-/// Returns the open alerts of a phone's owners, real and unanswered ones first, or else the last one that has ended today.
+/// The fact that takes somebody off the list of those whom the end has not reached. No message of the outbox has caused it.
+fn heard_end(alert: &Alert, user: &str) -> AlertProgressFact {
+    let key = DeliveryKey {
+        alert: alert.id.clone(),
+        user: user.to_owned(),
+        channel: Channel::Voice,
+        notice: Notice::Closure,
+        cause: Position::START,
+    };
+    AlertProgressFact::AttemptEnded(key, DeliveryOutcome::Sent)
+}
+
+/// Returns the open alerts of a phone's owners, real and unanswered ones first. Unless one of them is serious, the last one
+/// that has ended today follows.
 fn news(reader: &Reader<'_>, alerts: &Alerts, owners: &[String]) -> Result<Vec<News>, ReadError> {
     let now = alerts.engine.now_ms();
     let ended_at =
@@ -91,12 +108,13 @@ fn news(reader: &Reader<'_>, alerts: &Alerts, owners: &[String]) -> Result<Vec<N
         (ended_at(alert).map(Reverse), alert.drill, *is_answered, Reverse(alert.plan.severity))
     });
 
+    let is_minor = |known: &News| known.alert.closure.is_none() && !known.alert.is_serious();
     let mut news: Vec<News> = Vec::new();
     for (alert, user, is_answered) in found {
         let notice = match alert.closure {
             _ if news.len() == ALERTS_MAX => break,
             _ if news.iter().any(|known| known.alert.id == alert.id) => continue,
-            Some(_) if news.is_empty() => Notice::Closure,
+            Some(_) if news.iter().all(is_minor) => Notice::Closure,
             Some(_) => break,
             None if alert.filled && !is_answered => Notice::Filled,
             None => Notice::Alert,

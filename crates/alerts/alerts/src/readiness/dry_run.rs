@@ -106,7 +106,8 @@ impl<'a> DryRun<'a> {
 
     pub(super) fn run(&mut self, id: String, plan: &Plan) -> Result<TemplateRun, ReadError> {
         let mut run = TemplateRun { id, title: plan.title.clone(), ..TemplateRun::default() };
-        let has_to_ring = plan.severity != Severity::Information && !plan.silent;
+        let is_serious = plan.severity != Severity::Information;
+        let has_to_ring = is_serious && !plan.silent;
         let mut is_counted = Vec::new();
 
         for (number, step) in plan.steps.iter().enumerate() {
@@ -134,7 +135,7 @@ impl<'a> DryRun<'a> {
 
         let is_empty = run.people == 0 && !plan.steps.iter().any(|step| has_sites(&step.audience));
         run.reaches_few =
-            is_empty || (has_to_ring && run.people > 0 && !is_nearly_all(run.ringing, run.people));
+            is_empty || (is_serious && run.people > 0 && !is_nearly_all(run.ringing, run.people));
         Ok(run)
     }
 }

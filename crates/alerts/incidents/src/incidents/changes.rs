@@ -72,7 +72,11 @@ pub async fn open(principal: &Principal, id: String, new: NewIncident) -> Result
         }
         let open = reader.incidents(false, Position::END, OPEN_MAX)?;
         if open.len() == OPEN_MAX
-            || open.iter().filter(|other| other.opening.by == opening.by).count() >= OWN_OPEN_MAX
+            || open
+                .iter()
+                .filter(|other| other.opening.by == opening.by && other.opening.alert.is_none())
+                .count()
+                >= OWN_OPEN_MAX
         {
             return Err(conflict("there are too many open incidents: close some of them").into());
         }

@@ -10,6 +10,7 @@ use alphorn_model::{
     alert::Ending,
     fact::{Actor, AuditAction, IncidentFact},
     incident::Opening,
+    integration::SOURCE_PREFIX,
 };
 use alphorn_store::Reader;
 
@@ -53,11 +54,34 @@ fn needs_incident(reader: &Reader<'_>, alert: &Alert) -> Result<bool, ReadError>
         && !reader.was_audited(&alert.id, FAILURE_ACTION)?)
 }
 
+/// A source can raise alerts all night, which must not use up the incidents.
+fn source_has_incident(reader: &Reader<'_>, alert: &Alert) -> Result<bool, ReadError> {
+    if !alert.sender.starts_with(SOURCE_PREFIX) {
+        return Ok(false);
+    }
+
+    let open = reader.incidents(false, Position::END, OPEN_MAX)?;
+    for id in open.iter().filter_map(|incident| incident.opening.alert.as_ref()) {
+        if reader
+            .alert(id)?
+            .is_some_and(|other| other.sender == alert.sender && other.plan.incident == alert.plan.incident)
+        {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
 /// Returns the facts that open the incident in the name of the duty officer, or tell them that it cannot be opened.
 fn opening(reader: &Reader<'_>, alert: &Alert, now: TimestampMs) -> Result<Vec<Fact>, ReadError> {
     if !needs_incident(reader, alert)? {
         return Ok(Vec::new());
     }
+    let not_opened = AuditAction::new(Actor::server(), FAILURE_ACTION).on_target(&alert.id);
+    if source_has_incident(reader, alert)? {
+        return Ok(vec![audit(not_opened.with("reason", "an incident of its source is open"))]);
+    }
+
     let by = alert.duty_officer().to_owned();
     let has_room = reader.incidents(false, Position::END, OPEN_MAX)?.len() < OPEN_MAX;
     let template =
@@ -69,7 +93,7 @@ fn opening(reader: &Reader<'_>, alert: &Alert, now: TimestampMs) -> Result<Vec<F
             [by],
             &Texts::of(language).labelled(&alert.plan.title, IncidentTexts::of(language).not_opened),
         );
-        facts.push(audit(AuditAction::new(Actor::server(), FAILURE_ACTION).on_target(&alert.id)));
+        facts.push(audit(not_opened));
         return Ok(facts);
     };
 
