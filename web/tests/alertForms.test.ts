@@ -39,6 +39,14 @@ test("an edit that leaves the wording alone keeps all other fields", () => {
     expect(finishedPlan(edit(PLAN, { severity: "urgent" }))).toEqual({ ...PLAN, severity: "urgent" });
 });
 
+test("a silent plan makes no calls, and has them again when it is no longer silent", () => {
+    const step = { audience: [], deputies: false, email: false, sms: true, voice: true, wait_seconds: 60 };
+    const silent = edit(PLAN, { steps: [step] });
+
+    expect(finishedPlan(silent).steps).toEqual([{ ...step, voice: false }]);
+    expect(finishedPlan(edit(silent, { silent: false })).steps).toEqual([step]);
+});
+
 test("blanks are filled in every language, and a translation that gets too long is left out", () => {
     const filled = (place: string) => finishedPlan(PLAN, new Map([["place", place]])).translations;
     expect(filled("4B")).toEqual([{ ...FRENCH, title: "Incendie 4B", text: "Quittez 4B" }]);

@@ -37,6 +37,14 @@ test.each<[string, InboxEntry[], string[]]>([
     ["the second answer of another alert", [entry(IN_NEED, { check_in: false })], []],
     ["the all-clear", [entry(IN_NEED), entry(IN_NEED, closed("ended"))], ["ended"]],
     ["a withdrawal", [entry({}), entry({}, closed("withdrawn"))], ["withdrawn"]],
+    [
+        "an official warning that its authority has replaced",
+        [
+            entry(SAFE),
+            entry(SAFE, { sender: { user_id: "source:cap:met" }, closure: { ending: "ended", note: "Replaced" } }),
+        ],
+        [],
+    ],
     ["an expiry", [entry(SAFE), entry(SAFE, closed("expired", null))], []],
     ["an automatic end", [entry(SAFE), entry(SAFE, closed("ended", null))], []],
     ["one's own all-clear", [entry(SAFE), entry(SAFE, closed("ended", ME))], []],

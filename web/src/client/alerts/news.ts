@@ -30,9 +30,13 @@ export const roundOf = ({ alert, round }: InboxEntry): string => `${alert.id} ${
 const helpStateOf = (entry: InboxEntry): string | null =>
     needsHelp(entry) ? `${entry.answer?.at} ${entry.helper?.user_id}` : null;
 
-/** An expiry is no all-clear, and neither is an end that the server has decided without a word. */
-const isAllClear = ({ closure, sender }: Summary): boolean =>
-    closure?.ending === "ended" && (!!closure.by || !!closure.note || sender.user_id.startsWith("site:"));
+/** An expiry is no all-clear, nor is an end that the server has decided without a word, nor a replaced warning. */
+function isAllClear({ closure, sender }: Summary): boolean {
+    if (closure?.ending !== "ended") return false;
+
+    const hasReason = !!closure.note && !sender.user_id.startsWith("source:cap:");
+    return !!closure.by || hasReason || sender.user_id.startsWith("site:");
+}
 
 const rankOf = ({ entry: { alert } }: News): number => 2 * Number(alert.drill) + Number(!!alert.closure);
 

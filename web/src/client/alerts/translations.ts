@@ -3,7 +3,7 @@
  * original differs from that, the translation is outdated: it is not sent until somebody confirms it.
  */
 import type { Plan, Schemas } from "./api.ts";
-import { blanksOf, fillBlanks } from "./plans.ts";
+import { blanksOf, fillBlanks, withoutCalls } from "./plans.ts";
 
 export const TITLE_CHARS_MAX = 120;
 export const TEXT_CHARS_MAX = 600;
@@ -48,7 +48,9 @@ export function finishedPlan(draft: Draft, values: ReadonlyMap<string, string> =
     const translations = draft.translations
         ?.filter((one) => !problemOf(draft, one))
         .map((one) => ({ language: one.language, title: one.title, text: one.text, answers: answersFor(draft, one) }));
-    const plan = fillBlanks({ ...draft, translations }, values);
+    // The draft keeps its calls, so that they return if it was made silent by mistake.
+    const steps = draft.silent ? withoutCalls(draft.steps) : draft.steps;
+    const plan = fillBlanks({ ...draft, steps, translations }, values);
 
     const fits = ({ title, text }: DraftTranslation): boolean =>
         [...title].length <= TITLE_CHARS_MAX && [...text].length <= TEXT_CHARS_MAX;

@@ -57,10 +57,6 @@ export const OUTCOME_LABELS: Labels<"DeliveryOutcome"> = {
     needs_internet: "alerts.causeNeedsInternet",
 };
 
-/** A call counts as sent only if somebody has pressed a key. */
-export const outcomeLabel = (channel: Schemas["Channel"], outcome: Schemas["DeliveryOutcome"]): TranslationKey =>
-    channel === "voice" && outcome === "sent" ? "alerts.outcomeConfirmed" : OUTCOME_LABELS[outcome];
-
 export const CAUSE_LABELS: Labels<"Cause"> = {
     not_connected: "alerts.causeNotConnected",
     no_sound: "alerts.causeNoSound",

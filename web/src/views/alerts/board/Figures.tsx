@@ -68,7 +68,8 @@ export const helpCount = (board: Board): number => (board.check_in ? (board.answ
 export function Headcount({ board }: { board: Board }) {
     const t = useTranslation();
     const { recipients: total, answered } = board.totals;
-    const isComplete = answered === total || board.alert.filled;
+    const uncounted = board.sites.filter((site) => !site.is_current || site.problem);
+    const isComplete = (answered === total && uncounted.length === 0) || board.alert.filled;
 
     return (
         <div className="al-headcount b">

@@ -12,7 +12,7 @@ import { Trans } from "../../Trans.tsx";
 import { useTranslation, useLanguage } from "../../useTranslation.ts";
 import { STATUS_LABELS, byStatus } from "./Figures.tsx";
 import { Select, FormDialog, PersonButton } from "../../parts/controls.tsx";
-import { CAUSE_LABELS, CHANNEL_LABELS, STAGE_LABELS, WAY_LABELS, outcomeLabel } from "../../parts/alertLabels.ts";
+import { CAUSE_LABELS, CHANNEL_LABELS, OUTCOME_LABELS, STAGE_LABELS, WAY_LABELS } from "../../parts/alertLabels.ts";
 import { useServerData } from "../../data/useServerData.ts";
 import { alertsApiOf } from "../../data/useAlerts.ts";
 import { PHONE, useMedia } from "../../../design/useMedia.ts";
@@ -214,7 +214,7 @@ function Channels({ recipient: { attempts, obstacles } }: { recipient: Recipient
         .map((channel) => {
             const attempt = attempts.find((one) => one.channel === channel);
             const cause = obstacles.find((one) => one.channel === channel)?.cause;
-            const label = cause ? CAUSE_LABELS[cause] : attempt && outcomeLabel(channel, attempt.outcome);
+            const label = cause ? CAUSE_LABELS[cause] : attempt && OUTCOME_LABELS[attempt.outcome];
             const isFine = cause ? cause === "queued" : attempt?.outcome === "sent";
             return (
                 label && (

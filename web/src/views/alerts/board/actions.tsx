@@ -9,6 +9,7 @@ import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { MeetingButton } from "../MeetingButton.tsx";
 import { TakenSteps } from "../StepList.tsx";
 import { Headcount } from "./Figures.tsx";
+import { Sites } from "./Sites.tsx";
 
 export type BoardAction = "update" | "escalate" | "end" | "withdraw";
 
@@ -135,6 +136,7 @@ function ClosingDialog({ board, how, onClose }: DialogProps & { how: keyof typeo
             onClose={onClose}
         >
             {board.check_in && <Headcount board={board} />}
+            {board.check_in && <Sites sites={board.sites} />}
             <p>{t(hint)}</p>
             <Field
                 label={t("alerts.note")}

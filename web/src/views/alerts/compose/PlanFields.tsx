@@ -257,7 +257,7 @@ function StepFields({ plan, at, choices, onChange }: Props & { at: number }) {
     const step = plan.steps[at]!;
     const set = (change: Partial<Step>) => onChange(withStep(plan, at, change));
     const channels = (["email", "sms", "voice"] as const).filter(
-        (channel) => step[channel] || available.includes(channel),
+        (channel) => available.includes(channel) || (step[channel] && !(plan.silent && channel === "voice")),
     );
     const label = t("alerts.step", { number: at + 1 });
     return (

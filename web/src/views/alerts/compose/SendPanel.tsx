@@ -82,6 +82,11 @@ export function SendPanel({ plan, leftOut, request, validate }: Props) {
     const disabled = action.busy || (count === 0 && !hasCutSite);
     const label = t(drill ? "alerts.sendDrill" : "alerts.send", { count });
     const head = <AlertHead of={{ ...plan, title: plan.title || "…", drill }} />;
+    const lockdown = preview.value?.during_lockdown && !plan.silent && (
+        <p className="al-note critical" role="alert">
+            {t("alerts.duringLockdown")}
+        </p>
+    );
     return (
         <div className="al-form al-send">
             <div className="card al-card">
@@ -96,11 +101,7 @@ export function SendPanel({ plan, leftOut, request, validate }: Props) {
             </div>
             <Reach preview={preview} isSilent={plan.silent} />
             <Consequences plan={plan} leftOut={leftOut} />
-            {preview.value?.during_lockdown && !plan.silent && (
-                <p className="al-note critical" role="alert">
-                    {t("alerts.duringLockdown")}
-                </p>
-            )}
+            {lockdown}
             {isOutage && <p className="al-note offline">{t("alerts.outageSend")}</p>}
             <Switch label={t("alerts.drill")} hint={t("alerts.drillHint")} checked={drill} onChange={setDrill} />
             {action.error && <ErrorText text={`${t("alerts.sendFailed")} ${action.error}`} />}
@@ -139,6 +140,7 @@ export function SendPanel({ plan, leftOut, request, validate }: Props) {
                 >
                     {head}
                     <Consequences plan={plan} leftOut={leftOut} />
+                    {lockdown}
                 </FormDialog>
             )}
         </div>

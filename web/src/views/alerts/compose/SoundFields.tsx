@@ -1,6 +1,5 @@
 /** How an alert sounds: not at all, or with these words in a call. */
 import type { Schemas } from "../../../client/alerts/api.ts";
-import { withoutCalls } from "../../../client/alerts/plans.ts";
 import { finishedPlan, type Draft } from "../../../client/alerts/translations.ts";
 import { Button } from "../../../design/Button.tsx";
 import { Field } from "../../../design/Field.tsx";
@@ -20,8 +19,7 @@ interface Props {
 
 export function SoundFields({ plan, onChange }: Props) {
     const t = useTranslation();
-    const setSilent = (silent: boolean): void =>
-        onChange({ ...plan, silent, steps: silent ? withoutCalls(plan.steps) : plan.steps });
+    const setSilent = (silent: boolean): void => onChange({ ...plan, silent });
 
     return (
         <>

@@ -174,6 +174,7 @@ function SuggestingField({ known = [], ...field }: FieldProps & { known?: string
 
 function Installation({ placeKey, onClose }: { placeKey: string; onClose: () => void }) {
     const t = useTranslation();
+    // The last line of a setting counts, so appending keeps the other settings.
     const settings = `SERVER=${location.origin} PLACE_KEY=${placeKey}`;
     return (
         <Dialog title={t("ringing.install")} closeLabel={t("shell.close")} onClose={onClose}>
@@ -182,7 +183,7 @@ function Installation({ placeKey, onClose }: { placeKey: string; onClose: () => 
                 <SecretField label="Windows" value={`msiexec /i alphorn-desktop.msi /qn /norestart ${settings}`} />
                 <SecretField
                     label="Linux"
-                    value={`printf '%s\\n' ${settings} >/etc/alphorn-desktop.conf && apt install -y ./alphorn-desktop.deb`}
+                    value={`printf '%s\\n' ${settings} >>/etc/alphorn-desktop.conf && apt install -y ./alphorn-desktop.deb`}
                 />
                 <SecretField label="PLACE_KEY" value={placeKey} />
             </div>

@@ -25,6 +25,9 @@ const EXAMPLES = [
     ["urgent", "alerts.exampleStorm", "alerts.exampleStormText"],
 ] as const;
 
+/** A server that was set up with an earlier version lacks this template. */
+const NEWEST_STANDARD = "lockdown-";
+
 function useExamples(empty: Plan): { id: string; plan: Plan }[] {
     const t = useTranslation();
     const channels = useInbox()?.channels ?? [];
@@ -45,7 +48,7 @@ export function TemplatesPage({ id }: { id?: string }) {
     const t = useTranslation();
     const empty = useEmptyPlan();
     const examples = useExamples(empty);
-    const { value, error } = useServerData(alertsApiOf, "templates", (api) => api.templates());
+    const { value, error, load } = useServerData(alertsApiOf, "templates", (api) => api.templates());
     const stored = value?.templates.find((template) => template.id === id);
     const initial = (stored ?? examples.find((example) => example.id === id))?.plan ?? empty;
     const tile = (of: { id: string; plan: Plan }) => (
@@ -62,11 +65,32 @@ export function TemplatesPage({ id }: { id?: string }) {
                         {value.templates.map(tile)}
                         <TemplateTile section="templates" id={BLANK_ID} />
                     </div>
+                    {!value.templates.some((template) => template.id.startsWith(NEWEST_STANDARD)) && (
+                        <AddStandard onDone={load} />
+                    )}
                     <h2>{t("alerts.examples")}</h2>
                     <div className="al-tiles">{examples.map(tile)}</div>
                 </>
             )}
         </Page>
+    );
+}
+
+function AddStandard({ onDone }: { onDone: () => Promise<void> }) {
+    const t = useTranslation();
+    const language = useLanguage();
+    const action = useAlertAction();
+
+    return (
+        <div>
+            <Button
+                busy={action.busy}
+                onClick={() => action.run((api) => api.addStandardTemplates(language).then(onDone))}
+            >
+                {t("alerts.addStandard")}
+            </Button>
+            {action.error && <ErrorText text={action.error} />}
+        </div>
     );
 }
 
