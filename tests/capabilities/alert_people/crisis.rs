@@ -1,10 +1,10 @@
 //! One crisis from the alert to the all-clear. `tests/clients/delivery` does the same with phones and at random.
 
-use alphorn_tests::User;
 use alphorn_tests::alerts::{
     ALERTS, chat_messages, command, number, plan, raise, set_profile, try_raise, until, wait_for_chat,
 };
 use alphorn_tests::sms::SmsGateway;
+use alphorn_tests::{User, segment};
 use serde_json::{Value, json};
 
 use super::{answer, hospital, link_of, numbers, submit, text_of};
@@ -71,6 +71,8 @@ async fn the_officers_learn_where_help_is_needed_and_one_report_covers_alert_and
     answer(&officer, &format!("{ALERTS}/{}", call.as_str().unwrap()), 1).await.expect_ok();
     until("the helper", async || numbers(&providers, "officer has taken over") == [number(0)]).await;
     assert_eq!(inbox_entry(&anna, "Evacuate").await["helper"]["name"], "officer");
+    let row = officer.get(&format!("{alert}/recipients?user_id={}", segment(&anna.user_id))).await;
+    assert_eq!(row.expect_ok()["recipients"][0]["helper"]["name"], "officer");
 
     until("the incident", async || officer.get(&alert).await.expect_ok()["incident"].is_string()).await;
     let id = officer.get(&alert).await.expect_ok()["incident"].as_str().unwrap().to_owned();
@@ -79,7 +81,7 @@ async fn the_officers_learn_where_help_is_needed_and_one_report_covers_alert_and
     for expected in [
         "Call the fire brigade",
         "I need help<td>Roof<td>nurse0",
-        "No answer<td><td>officer",
+        "No answer<td>Not reached<td>officer",
         "Call for help taken over<td><td>nurse0",
     ] {
         assert!(report.contains(expected), "{expected} in {report}");

@@ -53,6 +53,7 @@ async function callForHelp(officer, nurse) {
     await press(card, "Fermer");
 
     await officer.getByRole("group", { name: "Help needed" }).getByText("Local 412").waitFor();
+    await officer.getByRole("group", { name: "Help needed" }).getByText("Taken over by Mirjam Oberholzer").waitFor();
     await look(officer, "crisis-board-help");
 }
 
@@ -84,6 +85,14 @@ async function lockDown(api, nurse) {
     await nurse.getByRole("alertdialog", { name: "Confinement" }).locator("[data-digit]:enabled").first().waitFor();
     await look(nurse, "crisis-silent");
     assert.equal(await nurse.evaluate(() => globalThis.noises), before);
+
+    // The all-clear of the evacuation is still on her screen.
+    await press(nurse.getByRole("alertdialog", { name: "Confinement" }), "En sécurité");
+    await nurse
+        .getByRole("region")
+        .getByText(/Toujours en vigueur.*Lobby/)
+        .waitFor();
+    await look(nurse, "crisis-still-in-force");
 }
 
 async function scene({ server, browser }) {

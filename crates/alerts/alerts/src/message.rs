@@ -294,12 +294,8 @@ impl Draft<'_> {
         })
     }
 
-    /// New alerts overtake ends, so an end can be the last thing that somebody hears in an emergency. A chat shows both.
+    /// New alerts overtake ends, so an end can be the last thing that somebody hears in an emergency.
     fn add_newer_alert(&mut self) -> Result<(), ReadError> {
-        if self.occasion.channel == Channel::Chat {
-            return Ok(());
-        }
-
         let open = self.reader.open_alerts_to(self.occasion.user, OPEN_ALERTS_MAX)?;
         if open.iter().any(|other| other.is_serious() && other.position > self.alert.position) {
             self.add(DeliveryTexts::of(self.alert.plan.language).newer_alert);

@@ -2,7 +2,8 @@
 import { createPortal } from "react-dom";
 import type { News } from "../../client/alerts/news.ts";
 import { Button } from "../../design/Button.tsx";
-import { useInboxStore } from "../data/useAlerts.ts";
+import { useInbox, useInboxStore } from "../data/useAlerts.ts";
+import { Trans } from "../Trans.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { AlertTitle, UpdateList, toneOf } from "./AlertCard.tsx";
 import { HelpStatus } from "./HelpStatus.tsx";
@@ -13,6 +14,19 @@ const TEXTS = {
     ended: { label: "alerts.ended", headline: "alerts.allClear" },
     withdrawn: { label: "alerts.withdrawn", headline: "alerts.disregard" },
 } as const;
+
+/** The end of one alert must not look like the end of all danger. */
+function StillInForce() {
+    const alerts = useInbox()?.entries.map(({ alert }) => alert) ?? [];
+
+    return alerts
+        .filter(({ closure, drill, severity }) => !closure && !drill && severity !== "information")
+        .map(({ id, title }) => (
+            <p key={id} className="al-note critical b">
+                <Trans of="alerts.stillInForce" title={<bdi>{title}</bdi>} />
+            </p>
+        ));
+}
 
 /** On a locked computer, anybody could speak for the recipient, so it asks nothing there. */
 export function NewsCard({ entry, kind, isLocked = false }: News & { isLocked?: boolean }) {
@@ -34,6 +48,7 @@ export function NewsCard({ entry, kind, isLocked = false }: News & { isLocked?: 
                 {alert.closure?.note && <p dir="auto">{alert.closure.note}</p>}
             </div>
             <div className="al-answers">
+                {alert.closure && <StillInForce />}
                 {!isLocked && <HelpStatus entry={entry} />}
                 <Button onClick={() => news.confirm(entry)}>
                     {t(kind === "help" ? "shell.close" : "timeline.understood")}

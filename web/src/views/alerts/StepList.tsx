@@ -3,6 +3,7 @@ import { Fragment, type ReactNode } from "react";
 import type { Board, Step } from "../../client/alerts/api.ts";
 import { Name } from "../../design/Name.tsx";
 import { clockTime } from "../../model/time.ts";
+import { useInbox } from "../data/useAlerts.ts";
 import { Trans } from "../Trans.tsx";
 import { useTranslation, useLanguage } from "../useTranslation.ts";
 import { durationText } from "../parts/alertLabels.ts";
@@ -21,6 +22,8 @@ export function StepList({
 }) {
     const t = useTranslation();
     const language = useLanguage();
+    // Standard templates name every channel, even those that the server lacks.
+    const channels = useInbox()?.channels ?? [];
     const when = (at: number): string => {
         const [taken, previous] = [takenAt[at], steps[at - 1]];
         if (taken) return `✓ ${clockTime(taken, language)}`;
@@ -29,9 +32,9 @@ export function StepList({
     const what = ({ email, sms, voice, deputies, audience }: Step, at: number): string =>
         [
             t("alerts.chat"),
-            email && t("alerts.email"),
-            sms && t("alerts.sms"),
-            voice && t("alerts.voice"),
+            email && channels.includes("email") && t("alerts.email"),
+            sms && channels.includes("sms") && t("alerts.sms"),
+            voice && channels.includes("voice") && t("alerts.voice"),
             deputies && t("alerts.deputies"),
             at > 0 && audience.length > 0 && t("alerts.furtherRecipients"),
         ]

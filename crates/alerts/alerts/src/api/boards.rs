@@ -160,6 +160,8 @@ struct RecipientDetails {
     answer: Option<Answer>,
     /// The last text that was not an answer, or how an officer knows the answer.
     remark: Option<String>,
+    /// The officer who has taken over the person's last call for help.
+    helper: Option<Person>,
     attempts: Vec<Attempt>,
     /// What keeps the alert from the person, until a device has confirmed it.
     obstacles: Vec<Obstacle>,
@@ -202,6 +204,7 @@ fn details(
         stage: recipient.stage,
         answer: recipient.answer,
         remark: recipient.remark,
+        helper: Person::find_optional(reader, recipient.helper.as_deref())?,
         attempts: attempts.collect(),
     })
 }

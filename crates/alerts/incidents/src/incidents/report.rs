@@ -13,7 +13,7 @@ use alphorn_alerts::{
     commands::conflict, people::Person, principal::Principal, report::cell, schedule::format_utc,
 };
 use alphorn_engine::ReadError;
-use alphorn_model::{Refusal, TimestampMs, text::escape_markup};
+use alphorn_model::{Refusal, TimestampMs, alert::Stage, text::escape_markup};
 use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -152,10 +152,11 @@ fn alert_rows(
                 let by = Person::find_optional(reader, answer.and_then(|answer| answer.by.as_deref()))?;
                 let kind = answer_text(alert, &recipient).unwrap_or(texts.no_answer);
                 let people = [Some(&Person::of_recipient(reader, &recipient)?), by.as_ref()];
+                let cause = (stage < Stage::OnDevice).then_some(texts.not_reached);
                 rows.push(row(
                     answer.map(|answer| answer.at),
                     kind,
-                    recipient.remark.as_deref().unwrap_or_default(),
+                    recipient.remark.as_deref().or(cause).unwrap_or_default(),
                     people,
                 ));
                 rows.extend(help_rows(reader, &recipient, texts)?);

@@ -2,6 +2,7 @@
 import { useState } from "react";
 import type { Schemas, Board, Recipient, Summary } from "../../../client/alerts/api.ts";
 import { recipientPage, type Position } from "../../../client/alerts/recipients.ts";
+import { NEED_HELP } from "../../../client/alerts/news.ts";
 import { Button } from "../../../design/Button.tsx";
 import { Field } from "../../../design/Field.tsx";
 import { Name } from "../../../design/Name.tsx";
@@ -172,6 +173,7 @@ export function RecipientTable({ alert, recipients, withChannels = true, onAnswe
                                         <q dir="auto">{remark}</q>
                                     </p>
                                 )}
+                                {alert.check_in && answer?.choice === NEED_HELP && <Helper recipient={recipient} />}
                             </td>
                             {withChannels && (
                                 <td>
@@ -190,6 +192,20 @@ export function RecipientTable({ alert, recipients, withChannels = true, onAnswe
                 })}
             </tbody>
         </table>
+    );
+}
+
+/** The officers of another site take over its people, which this board does not learn. */
+function Helper({ recipient: { helper, site } }: { recipient: Recipient }) {
+    const t = useTranslation();
+    if (site) return null;
+
+    return helper ? (
+        <p>
+            <Trans of="alerts.takenOverBy" name={<Name of={helper.name} />} />
+        </p>
+    ) : (
+        <p className="critical ct">{t("alerts.notTakenOver")}</p>
     );
 }
 
