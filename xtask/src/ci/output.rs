@@ -97,8 +97,8 @@ pub(super) fn watch(
 mod tests {
     use super::*;
 
-    fn read(output: &'static str) -> (Vec<String>, Findings) {
-        let lines: Vec<_> = watch(output.as_bytes(), std::io::sink()).iter().collect();
+    fn read(output: &str) -> (Vec<String>, Findings) {
+        let lines: Vec<_> = watch(std::io::Cursor::new(output.to_owned()), std::io::sink()).iter().collect();
         let mut findings = Findings::default();
         lines.iter().for_each(|line| findings.read(line));
         (lines, findings)

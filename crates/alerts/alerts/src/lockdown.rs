@@ -3,10 +3,8 @@
 
 use alphorn_alert_tables::prelude::*;
 use alphorn_engine::ReadError;
-use alphorn_model::{Position, TimestampMs};
+use alphorn_model::{ErrorCode, Position, Refusal, TimestampMs};
 use alphorn_store::Reader;
-
-use crate::commands::conflict;
 
 /// The newest open alerts that are examined.
 const ALERTS_MAX: usize = 1_000;
@@ -19,10 +17,8 @@ pub(crate) fn is_active(reader: &Reader<'_>, now: TimestampMs) -> Result<bool, R
 /// Refuses a drill, a test or a rehearsal that would make a sound.
 pub(crate) fn check_drill(reader: &Reader<'_>, now: TimestampMs) -> Result<(), ReadError> {
     if is_active(reader, now)? {
-        return Err(conflict(
-            "a silent alert is open, and people may be hiding: drills must wait until it ends",
-        )
-        .into());
+        let message = "a silent alert is open, and people may be hiding: drills must wait until it ends";
+        return Err(Refusal::new(ErrorCode::BadState, message).with_status(409).into());
     }
     Ok(())
 }
