@@ -7,6 +7,7 @@ import { computer, openRoom, reads, thumbUp, write } from "../shifts.mjs";
 import { accessible } from "./accessibility.mjs";
 import { setUpArchive } from "./archive.mjs";
 import { ANNA, BEAT, join } from "./calls.mjs";
+import { act } from "./messages.mjs";
 
 const EXPLANATION = '.cmp.closed:has-text("This room is for announcements")';
 const CALL = 'button[aria-label="Call"]';
@@ -74,7 +75,7 @@ export const tests = {
         await startPoll(author);
         await author.waitForSelector('.toast:has-text("Readers can’t vote")');
 
-        await author.locator('.msg:has-text("Teams is down")').press("t");
+        await act(author, "Teams is down", "Thread");
         await author.locator(".cmp textarea").nth(1).fill("Phones still work");
         await author.keyboard.press("Enter");
         await reader.getByText("1 reply").click();
