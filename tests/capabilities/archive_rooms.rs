@@ -9,6 +9,7 @@ mod supervision;
 use std::time::{Duration, Instant};
 
 use alphorn_archive_keys::{SealedKey, vodozemac::base64_decode};
+use alphorn_tests::stored_log::JSON;
 use alphorn_tests::{
     Server, User,
     archive::{
@@ -76,7 +77,7 @@ impl Bank {
     }
 
     fn sealed_key(&self, session: &str) -> SealedKey {
-        let found = self.query(&format!("SELECT coalesce(data, (SELECT value -> 2 FROM log, json_tree(CAST(body AS TEXT)) WHERE seq = pos / {} \
+        let found = self.query(&format!("SELECT coalesce(data, (SELECT value -> 2 FROM log, json_tree({JSON}) WHERE seq = pos / {} \
              AND type = 'array' AND instr(path, 'sessions') AND value ->> 1 = session)) FROM backup_sessions LEFT JOIN backup_copies USING (id, session) WHERE session = '{session}'", alphorn_model::Position::new(1, 0).0));
         assert_eq!(found.len(), 1, "entries for the session {session}");
         serde_json::from_str(&found[0]).unwrap()

@@ -1,6 +1,9 @@
 //! Continuous backups, restores to a point in time, and rehearsals. `tests/clients/backups` has the long drills.
 
+mod damaged_database;
 mod defaults;
+mod files;
+mod hostile_changes;
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
@@ -8,6 +11,7 @@ use std::time::Duration;
 
 use alphorn_tests::alerts::until;
 use alphorn_tests::gateway::Gateway;
+use alphorn_tests::stored_log::JSON;
 use alphorn_tests::{Server, User, segment};
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -183,8 +187,8 @@ async fn an_absent_target_is_caught_up_with_and_damage_raises_an_alarm() {
     assert!(error_of(&server, &rehearse).await.contains("lacks the records"));
     let status = after_rehearsals(&server, &root, 3).await;
     assert_eq!(
-        (&status["alarms"], &status["last_success_at_ms"]),
-        (&json!(["rehearsal_failed"]), &Value::Null)
+        (&status["alarms"][0], &status["last_success_at_ms"]),
+        (&json!("rehearsal_failed"), &Value::Null)
     );
     let title = "The rehearsal of a restore has failed";
     until("the administrator is alerted", async || root.sync(None).await.to_string().contains(title)).await;
@@ -210,9 +214,11 @@ async fn a_rehearsal_fails_if_the_restored_log_differs_from_the_live_one() {
     result_of(&server, "backup status --wait").await;
     let store = rusqlite::Connection::open(server.data_dir().join("alphorn.db")).unwrap();
     store.busy_timeout(Duration::from_secs(60)).unwrap();
-    let change = "UPDATE log SET body = CAST(replace(CAST(body AS TEXT), 'pay 400', 'pay 900') AS BLOB) \
-                  WHERE instr(CAST(body AS TEXT), 'pay 400')";
-    assert_eq!(store.execute(change, []).unwrap(), 1);
+    // As a record of an earlier release, it has no checksum.
+    let change = format!(
+        "UPDATE log SET body = CAST(replace({JSON}, 'pay 400', 'pay 900') AS BLOB) WHERE instr({JSON}, 'pay 400')"
+    );
+    assert_eq!(store.execute(&change, []).unwrap(), 1);
     drop(store);
 
     // The backup is intact, so only the server can notice the difference.

@@ -78,7 +78,7 @@ async fn an_erasure_removes_read_marks() {
     assert!(has_receipt().await);
     result_of(&server, "user deactivate ben").await;
     result_of(&server, "person erase ben --reason Request --yes").await;
-    let sql = "SELECT count(*) FROM log WHERE instr(body, 'receipt_moved')";
+    let sql = "SELECT count(*) FROM log WHERE instr(body, CAST('receipt_moved' AS BLOB))";
     let count = |server: &Server, sql: &str| -> u64 {
         crate::handle_personal_data::database(server).query_row(sql, [], |row| row.get(0)).unwrap()
     };

@@ -135,10 +135,11 @@ pub(crate) fn database(server: &Server) -> rusqlite::Connection {
 /// Returns the facts of the log that are about a user, by record and index.
 fn facts_about(server: &Server, user: &str) -> BTreeMap<(u64, u64), Value> {
     let (database, mut found) = (database(server), BTreeMap::new());
-    let mut records = database.prepare("SELECT seq, body FROM log").unwrap();
-    for row in records.query_map([], |row| Ok((row.get::<_, u64>(0)?, row.get::<_, Vec<u8>>(1)?))).unwrap() {
+    let mut records =
+        database.prepare(&format!("SELECT seq, {} FROM log", alphorn_tests::stored_log::JSON)).unwrap();
+    for row in records.query_map([], |row| Ok((row.get::<_, u64>(0)?, row.get::<_, String>(1)?))).unwrap() {
         let (seq, body) = row.unwrap();
-        let record: Value = serde_json::from_slice(&body).unwrap();
+        let record: Value = serde_json::from_str(&body).unwrap();
         for (index, fact) in (0..).zip(record["facts"].as_array().unwrap()) {
             let is_about = if let Some(pdu) = fact.pointer("/room/event/pdu") {
                 pdu["sender"] == user || pdu["state_key"] == user

@@ -2,6 +2,7 @@
 
 mod classes;
 mod content_checks;
+mod encrypted_files;
 mod holds;
 pub(crate) mod journal;
 mod purged_history;
@@ -102,7 +103,7 @@ impl Office {
     }
 
     fn log(&self) -> String {
-        self.query("SELECT CAST(body AS TEXT) FROM log")
+        self.query(&format!("SELECT {} FROM log", alphorn_tests::stored_log::JSON))
     }
 
     /// Returns the ids of the events in timelines, and those of the files that are not hidden.

@@ -30,7 +30,7 @@ pub(crate) async fn purge(root: &User, room: &str, event: &str, is_permanent: bo
 pub(crate) fn log_contains(server: &Server, text: &str) -> bool {
     let path = server.data_dir().join("alphorn.db");
     let connection = Connection::open_with_flags(path, OpenFlags::SQLITE_OPEN_READ_ONLY).unwrap();
-    let sql = "SELECT count(*) > 0 FROM log WHERE instr(CAST(body AS TEXT), ?1)";
+    let sql = "SELECT count(*) > 0 FROM log WHERE instr(body, CAST(?1 AS BLOB))";
     connection.query_row(sql, [text], |row| row.get(0)).unwrap()
 }
 

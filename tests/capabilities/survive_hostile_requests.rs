@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use alphorn_tests::endpoints::{self, Settings};
 use alphorn_tests::gateway::Gateway;
+use alphorn_tests::stored_log::JSON;
 use alphorn_tests::user::room_path;
 use alphorn_tests::{Response, Server, User, segment};
 use bytes::Bytes;
@@ -120,7 +121,7 @@ fn rewrite_log(server: &Server, changes: &[(&str, String)]) -> rusqlite::Result<
     let database = rusqlite::Connection::open(server.data_dir().join("alphorn.db"))?;
     for (from, to) in changes {
         let changed = database.execute(
-            "UPDATE log SET body = CAST(replace(CAST(body AS TEXT), ?1, ?2) AS BLOB) WHERE instr(CAST(body AS TEXT), ?1)",
+            &format!("UPDATE log SET body = CAST(replace({JSON}, ?1, ?2) AS BLOB) WHERE instr({JSON}, ?1)"),
             (format!("\"{from}\""), to),
         )?;
         assert_eq!(changed, 1, "{from}");

@@ -107,6 +107,33 @@ async fn a_missing_or_damaged_store_is_replaced_with_a_snapshot() {
     check_all_nodes_agree(&nodes, &alice, &room, &last).await;
 }
 
+#[tokio::test]
+async fn a_node_finds_a_changed_bit_and_repairs_itself_from_the_others() {
+    let mut nodes = Nodes::builder().config(CONFIG).try_start().await.unwrap();
+    let alice = nodes.register("alice").await;
+    let room = alice.create_room(json!({ "name": "ward" })).await;
+    alice.send_text(&room, "Give 10 mg").await;
+    let last = send_messages(&alice, &room, "later", MESSAGES).await;
+    check_all_nodes_agree(&nodes, &alice, &room, &last).await;
+
+    nodes.stop(2).await;
+    let database = nodes.node(2).data_dir().join("alphorn.db");
+    let mut bytes = std::fs::read(&database).unwrap();
+    let places: Vec<_> = memchr::memmem::find_iter(&bytes, "10 mg").collect();
+    for place in places {
+        bytes[place] = b'9';
+    }
+    std::fs::write(&database, bytes).unwrap();
+    nodes.restart(2).await;
+
+    alphorn_tests::alerts::until("the node replaces its database", async || {
+        !quarantined_stores(nodes.node(2)).is_empty()
+    })
+    .await;
+    nodes.try_wait_ready(2).await.unwrap();
+    check_all_nodes_agree(&nodes, &alice, &room, &last).await;
+}
+
 /// Changes the log digest in a store.
 fn forge_digest(server: &Server) -> rusqlite::Result<()> {
     let database = rusqlite::Connection::open(server.data_dir().join("alphorn.db"))?;

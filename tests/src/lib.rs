@@ -48,6 +48,7 @@ pub mod skip;
 pub mod small_disk;
 pub mod sms;
 pub mod smtp;
+pub mod stored_log;
 pub mod tcp_proxy;
 pub mod user;
 pub mod working_day;

@@ -20,6 +20,7 @@ use alphorn_holds::arguments::{ClassRequest, HoldRequest, RoleRequest};
 use alphorn_host::args::key_and_value;
 use alphorn_incidents::arguments::IncidentCommand;
 use alphorn_log_server::cli::arguments::ClusterCommand;
+use alphorn_maintenance::files::cli::FilesCommand;
 use alphorn_maintenance::log::LogCommand;
 use alphorn_maintenance::store::StoreCommand;
 use alphorn_migration::cli::{ExportOptions, ImportOptions};
@@ -151,6 +152,9 @@ pub(crate) enum Command {
     /// Maintain the database.
     #[command(subcommand)]
     Store(StoreCommand),
+    /// Show where uploaded files live, and move them to an S3 store.
+    #[command(subcommand)]
+    Files(FilesCommand),
     /// Export or import the log.
     #[command(subcommand)]
     Log(LogCommand),

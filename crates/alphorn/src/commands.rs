@@ -130,10 +130,8 @@ fn administer(cli: &Cli, output: Output) -> anyhow::Result<()> {
         }
         Command::Federation(FederationCommand::Status) => federation::print_sites(config, output),
         Command::Federation(FederationCommand::Resume) => federation::resume_writing(config, output),
-        Command::Store(StoreCommand::Rebuild) => store::rebuild(config, output),
-        Command::Store(StoreCommand::Compact { keep_hours }) => compact(config, output, *keep_hours),
-        Command::Store(StoreCommand::Check) => store::check(config, output),
-        Command::Store(StoreCommand::NewEpoch) => store::new_epoch(config, output),
+        Command::Store(command) => maintain(config, output, command),
+        Command::Files(command) => alphorn_maintenance::files::cli::files(config, output, command),
         Command::Log(command) => alphorn_maintenance::log::log(config, output, command),
         Command::Cluster(command) => {
             alphorn_log_server::cli::cluster(config, &Environment::of_process(), output, command)
@@ -148,9 +146,20 @@ fn administer(cli: &Cli, output: Output) -> anyhow::Result<()> {
     match &cli.command {
         Command::Setup(_)
         | Command::Restore { .. }
+        | Command::Store(StoreCommand::Repair(_))
         | Command::Log(LogCommand::Import { .. })
         | Command::Cluster(ClusterCommand::Leave { .. }) => installed::give_to_owner(&config.data_dir),
         _ => Ok(()),
+    }
+}
+
+fn maintain(config: &Config, output: Output, command: &StoreCommand) -> anyhow::Result<()> {
+    match command {
+        StoreCommand::Rebuild => store::rebuild(config, output),
+        StoreCommand::Repair(options) => alphorn_backup::cli::repair(config, output, options),
+        StoreCommand::Compact { keep_hours } => compact(config, output, *keep_hours),
+        StoreCommand::Check => store::check(config, output),
+        StoreCommand::NewEpoch => store::new_epoch(config, output),
     }
 }
 
@@ -187,6 +196,8 @@ fn uses_other_files(command: &Command) -> bool {
         Command::Setup(_)
             | Command::Backup { .. }
             | Command::Restore { .. }
+            | Command::Store(StoreCommand::Repair(_))
+            | Command::Files(_)
             | Command::Import(_)
             | Command::Export(_)
             | Command::Person(PersonCommand::Export { .. })

@@ -18,6 +18,7 @@ use alphorn_host::identity::SigningKey;
 use alphorn_host::node::{Node, after_unmute};
 use alphorn_incidents::incidents::ReportKey;
 use alphorn_log_server::node_connection::follow_log_servers;
+use alphorn_maintenance::files::Files;
 use alphorn_media::{BlobKey, MediaRepository};
 use alphorn_meetings::Meetings;
 use alphorn_monitoring::checks::CheckList;
@@ -92,6 +93,7 @@ pub(crate) struct Features {
     pub(crate) drain: Arc<Notify>,
     pub(crate) evidence: EvidenceHandle,
     pub(crate) federation: Arc<Federation>,
+    files: Files,
     pub(crate) meetings: Meetings,
     pub(crate) room_journal: Journal,
     pub(crate) upgrade: Arc<Mutex<UpgradeStatus>>,
@@ -105,6 +107,8 @@ impl Features {
         federation: Arc<Federation>,
         environment: &Environment,
     ) -> anyhow::Result<Self> {
+        let files = Files::start(node).await?;
+        alphorn_maintenance::scrub::start(node);
         start_core_tasks(node);
         alphorn_mail::start::start(node)?;
         alphorn_archive::start::start(node)?;
@@ -137,6 +141,7 @@ impl Features {
         )?;
         let upgrade = node.metrics.report(alphorn_upgrade::metrics::register);
         alphorn_log_server::replica::add_check(node);
+        alphorn_log_server::space::start(node).await;
         crate::doctor::add_checks(node);
         let checks = CheckList::start(node, Arc::new(alerts.clone()));
         Ok(Self {
@@ -150,6 +155,7 @@ impl Features {
             drain,
             evidence,
             federation,
+            files,
             meetings,
             room_journal,
             upgrade,
@@ -184,6 +190,7 @@ impl Features {
             .merge(alphorn_self_drill::start::control_routes(self.drills.clone()))
             .merge(self.checks.control_routes())
             .merge(self.evidence.control_routes())
+            .merge(self.files.control_routes())
     }
 }
 

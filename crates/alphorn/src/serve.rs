@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use alphorn_client_calls::Calls;
-use alphorn_cluster::{Members, report_positions};
+use alphorn_cluster::{Members, repair_when_damaged, report_positions};
 use alphorn_config::network::{InvalidNetwork, Network, parse_network};
 use alphorn_config::{Config, Environment, Loaded};
 use alphorn_engine::{Engine, report_panics, supervise};
@@ -126,7 +126,13 @@ async fn serve(
     let members = members(config, &backend, leaving.clone());
     let health = health_state(config, &prepared, &metrics, &backend, members.clone(), leaving)?;
     let monitor = Monitor::new(config, &backend.engine, &health, &prepared.certificates);
-    let media = backend::open_media(folder, &config.limits, &backend.engine, backend.cluster.as_ref())?;
+    let media = backend::open_media(
+        folder,
+        &config.limits,
+        &backend.engine,
+        backend.cluster.as_ref(),
+        members.as_ref(),
+    )?;
     let node = Node {
         config: config.clone(),
         engine: backend.engine.clone(),
@@ -235,6 +241,7 @@ fn members(config: &Config, backend: &Backend, leaving: watch::Receiver<bool>) -
     let (run, reporter) = (members.clone(), members.clone());
     tokio::spawn(async move { supervise("members", || run.clone().run()).await });
     tokio::spawn(async move { supervise("positions", || report_positions(reporter.clone())).await });
+    tokio::spawn(repair_when_damaged(members.clone(), backend.engine.store().clone()));
     Some(members)
 }
 

@@ -23,7 +23,7 @@ class Seaweed:
         (folder / "s3.json").write_text(json.dumps({"identities": [identity]}))
         (folder / "seaweed").mkdir()
         self.command = ["weed", "server", "-ip=127.0.0.1", f"-dir={folder}/seaweed", "-master.telemetry=false"]
-        self.command += ["-master.volumeSizeLimitMB=100", "-volume.max=100", "-s3", f"-s3.config={folder}/s3.json"]
+        self.command += ["-master.volumeSizeLimitMB=500", "-volume.max=100", "-s3", f"-s3.config={folder}/s3.json"]
         self.command += [f"-s3.port={self.port}", f"-s3.port.grpc={free_port()}", "-s3.port.iceberg=0"]
         for part in ["master", "volume", "filer"]:
             self.command += [f"-{part}.port={free_port()}", f"-{part}.port.grpc={free_port()}"]

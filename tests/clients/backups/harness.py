@@ -13,6 +13,7 @@ import sqlite3
 import subprocess
 import threading
 import time
+import zlib
 from contextlib import closing, suppress
 from datetime import datetime, timezone
 
@@ -223,6 +224,9 @@ def read_log(database):
     digest, log = bytes(32), []
     with closing(sqlite3.connect(database)) as connection:
         for seq, body in connection.execute("SELECT seq, body FROM log ORDER BY seq"):
+            if body[0] == 2:
+                assert zlib.crc32(seq.to_bytes(8, "big") + body[5:]).to_bytes(4, "big") == body[1:5]
+                body = body[5:]
             digest = hashlib.sha256(digest + seq.to_bytes(8, "big") + hashlib.sha256(body).digest()).digest()
             log.append((json.loads(body)["time"], digest.hex()))
     return log

@@ -50,7 +50,8 @@ def by_fact(path, kinds):
     sizes = collections.Counter()
     for seq, body in query(path, "SELECT seq, body FROM log"):
         if seq not in kinds:
-            facts = json.loads(body)["facts"] if body.startswith(b"{") else []
+            content = body[5:] if body[0] == 2 else body
+            facts = json.loads(content)["facts"] if content.startswith(b"{") else []
             kinds[seq] = next((kind for fact in facts for group in fact.values() for kind in group), "other")
         sizes[kinds[seq]] += len(body)
     return sizes

@@ -242,7 +242,7 @@ const LAYERS: &[Layer] = &[
         &[CORE, &["alphorn-cluster", "alphorn-listener", "alphorn-log", "alphorn-maintenance"]],
     ),
     feature("alphorn-mail", &[CORE]),
-    feature("alphorn-maintenance", &[CORE, &["alphorn-log"]]),
+    feature("alphorn-maintenance", &[CORE, &["alphorn-log", "alphorn-object-storage"]]),
     feature("alphorn-meetings", &[CORE, &["alphorn-calendar", "alphorn-client-calls", "alphorn-mail"]]),
     // It reads the databases of other homeservers.
     Layer {

@@ -10,7 +10,7 @@ pub(super) const GROUPS: [(&str, &[&str]); 6] = [
     ("Alerts", &["outage", "oncall", "incident", "source", "webhook", "cap", "watch"]),
     ("Records", &["audit", "hold", "class", "archive", "case", "journal", "approvals", "evidence"]),
     ("Several machines", &["cluster", "drill", "federation"]),
-    ("Maintenance", &["config", "plan", "store", "log", "support", "completions", "man"]),
+    ("Maintenance", &["config", "plan", "store", "files", "log", "support", "completions", "man"]),
 ];
 
 /// Parses the arguments of the process, or exits.

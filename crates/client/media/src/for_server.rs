@@ -102,7 +102,10 @@ async fn serve(media: &MediaRepository, file: &StoredMedia, request_headers: &He
     let of_file = within(&part, file_start..file_end);
     let content = match of_file.is_empty() {
         true => stream::empty().boxed(),
-        false => media.read(&file.key, Some(of_file)).await.map_err(response::storage_refusal)?.stream,
+        false => {
+            let read = media.storage().read_verified(&file.key, Some(of_file), &file.sha256).await;
+            read.map_err(response::storage_refusal)?.stream
+        }
     };
     let piece = |text: String, range: Range<u64>| {
         let (skipped, length) = (range.start as usize, (range.end - range.start) as usize);

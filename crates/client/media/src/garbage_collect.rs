@@ -8,6 +8,7 @@ use alphorn_engine::Engine;
 use alphorn_http::App;
 use alphorn_media::{BlobKey, MediaRepository};
 use alphorn_model::Refusal;
+use tokio::time::Instant;
 
 /// The grace period.
 const GRACE_PERIOD_MS: u64 = 24 * 60 * 60 * 1_000;
@@ -15,6 +16,9 @@ const GRACE_PERIOD_MS: u64 = 24 * 60 * 60 * 1_000;
 const FILES_PER_SHARD_MAX: usize = 20_000;
 /// The pause between two of the 256 shards. Each is examined about once a day.
 const SHARD_INTERVAL: Duration = Duration::from_secs(300);
+
+/// How long a check of the index counts. It reads the rows of all files.
+const INDEX_CHECK_INTERVAL: Duration = Duration::from_secs(3_600);
 
 /// The result for one shard.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
@@ -33,6 +37,36 @@ pub async fn collect_garbage_in_shard(
     engine: &Engine,
     media: &MediaRepository,
     shard: u8,
+) -> Result<GarbageReport, Refusal> {
+    collect(engine, media, shard, &mut MediaIndex::default()).await
+}
+
+/// A file that a damaged index has lost would look unused.
+#[derive(Default)]
+struct MediaIndex {
+    confirmed_at: Option<Instant>,
+}
+
+impl MediaIndex {
+    async fn confirm(&mut self, engine: &Engine) -> Result<(), Refusal> {
+        if self.confirmed_at.is_some_and(|at| at.elapsed() < INDEX_CHECK_INTERVAL) {
+            return Ok(());
+        }
+
+        let store = engine.store().clone();
+        let checked = tokio::task::spawn_blocking(move || store.check_table("media")).await;
+        checked.map_err(|error| Refusal::caused_by(&error))?.map_err(|error| Refusal::caused_by(&error))?;
+
+        self.confirmed_at = Some(Instant::now());
+        Ok(())
+    }
+}
+
+async fn collect(
+    engine: &Engine,
+    media: &MediaRepository,
+    shard: u8,
+    index: &mut MediaIndex,
 ) -> Result<GarbageReport, Refusal> {
     let now = engine.now_ms();
     let blobs = media.storage().list_blobs(shard, FILES_PER_SHARD_MAX).await.map_err(|error| {
@@ -53,6 +87,9 @@ pub async fn collect_garbage_in_shard(
             Ok(unused)
         })
         .await?;
+    if !unused.is_empty() {
+        index.confirm(engine).await?;
+    }
     for key in unused {
         match media.delete(&key).await {
             Ok(()) => report.deleted += 1,
@@ -65,9 +102,10 @@ pub async fn collect_garbage_in_shard(
 /// Deletes unused files in one shard after the other until the server stops.
 pub async fn collect_garbage_regularly(app: App, media: Arc<MediaRepository>) {
     let collecting = async {
+        let mut index = MediaIndex::default();
         for shard in (0..=u8::MAX).cycle() {
             tokio::time::sleep(SHARD_INTERVAL).await;
-            match collect_garbage_in_shard(app.engine(), &media, shard).await {
+            match collect(app.engine(), &media, shard, &mut index).await {
                 Ok(report) if report.deleted > 0 => {
                     tracing::info!(shard, deleted = report.deleted, "removed orphaned media files");
                 }

@@ -3,6 +3,7 @@
 //! Specification: Client-Server API, "Content repository"; Server-Server API, "Content Repository".
 
 mod config;
+mod copy;
 mod create;
 mod download;
 mod for_server;
@@ -54,6 +55,7 @@ pub fn routes(media: Arc<MediaRepository>) -> Router<App> {
         .route("/_matrix/federation/v1/media/thumbnail/{id}", get(for_server::thumbnail))
         .route("/_matrix/media/unstable/io.alphorn/upload/part", post(upload_parts::store_part))
         .route("/_matrix/media/unstable/io.alphorn/upload/join", post(upload_parts::join))
+        .route("/_matrix/media/unstable/io.alphorn/copy/{server}/{id}", post(copy::copy))
         .route("/_matrix/media/v1/create", post(create::create));
     ["/_matrix/media/v3", "/_matrix/media/r0", "/_matrix/media/v1"]
         .into_iter()

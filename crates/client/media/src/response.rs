@@ -26,7 +26,7 @@ pub(crate) struct Content {
     pub(crate) size_bytes: u64,
     pub(crate) content_type: String,
     pub(crate) file_name: Option<String>,
-    /// Identifies the content. Equal tags mean equal bytes.
+    /// The SHA-256 hash of the content, which also identifies it for caches.
     pub(crate) tag: String,
 }
 
@@ -97,10 +97,12 @@ pub(crate) async fn serve(
     };
     let length = part.as_ref().map_or(size, |part| part.end.saturating_sub(part.start));
     headers.insert(header::CONTENT_LENGTH, HeaderValue::from(length));
-    let read = media.read(&content.key, part).await.map_err(storage_refusal)?;
+    let read =
+        media.storage().read_verified(&content.key, part, &content.tag).await.map_err(storage_refusal)?;
     if read.size_bytes != size {
         tracing::error!(blob = %content.key, expected = size, found = read.size_bytes, "media file has an unexpected size");
-        return Err(Refusal::internal().into());
+        media.storage().suspect(&content.key, &StorageError::Damaged);
+        return Err(storage_refusal(StorageError::Damaged).into());
     }
     Ok((status, headers, Body::from_stream(read.stream)).into_response())
 }
@@ -138,11 +140,18 @@ pub(crate) fn storage_refusal(error: StorageError) -> Refusal {
             tracing::error!("media file missing from storage");
             Refusal::not_found("media file is missing")
         }
+        StorageError::Damaged => {
+            Refusal::new(ErrorCode::Unknown, "the file is damaged on the server").with_status(500)
+        }
         error => {
-            tracing::error!(%error, cause = ?std::error::Error::source(&error), "could not read a media file");
-            Refusal::new(ErrorCode::Unknown, "the media storage is unavailable").with_status(502)
+            tracing::error!(%error, "could not read a media file");
+            storage_unavailable()
         }
     }
+}
+
+pub(crate) fn storage_unavailable() -> Refusal {
+    Refusal::new(ErrorCode::Unknown, "the media storage is unavailable").with_status(502)
 }
 
 #[cfg(test)]

@@ -10,13 +10,15 @@ use axum::body::Body;
 use http::{HeaderMap, header};
 use serde::Deserialize;
 
+use crate::response::storage_unavailable;
+
 /// The query of an upload.
 #[derive(Default, Deserialize)]
 pub(crate) struct UploadQuery {
-    filename: Option<String>,
+    pub(crate) filename: Option<String>,
     /// The room for which the file is meant. Its residency then applies to the file.
     #[serde(rename = "io.alphorn.room_id")]
-    room: Option<OwnedRoomId>,
+    pub(crate) room: Option<OwnedRoomId>,
 }
 
 /// Returns the size limit of an upload in bytes.
@@ -92,7 +94,7 @@ pub(crate) async fn check_may_upload(
     if bytes > bytes_max {
         return Err(too_large(bytes_max).into());
     }
-    app.engine().write_budget().check_disk_space()?;
+    app.engine().write_budget().check_disk_space_for(content_length.unwrap_or(0))?;
     let permit = UploadPermit::take(app, client.user.as_str(), bytes)?;
     if let Some(quota) = app.media_bytes_per_user_max() {
         let user = client.user.to_string();
@@ -191,9 +193,13 @@ pub(crate) fn refuse(error: PutError<axum::Error>) -> Refusal {
         PutError::TooLarge { size_bytes_max } => too_large(size_bytes_max),
         PutError::Body(_) => Refusal::new(ErrorCode::Unknown, "the upload is incomplete").with_status(400),
         PutError::Storage(StorageError::StorageFull) => Refusal::writes_unavailable("the disk is full"),
+        PutError::Storage(StorageError::NoRoom) => Refusal::new(
+            ErrorCode::ResourceLimitExceeded,
+            "the server's space for files is used up: the rest is reserved for messages",
+        ),
         PutError::Storage(error) => {
-            tracing::error!(%error, cause = ?std::error::Error::source(&error), "could not store an upload");
-            Refusal::internal()
+            tracing::error!(%error, "could not store an upload");
+            storage_unavailable()
         }
     }
 }

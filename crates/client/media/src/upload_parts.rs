@@ -65,7 +65,7 @@ pub(crate) async fn join(
     for (index, part) in parts.iter().enumerate() {
         match media.storage().read_part(part).await {
             Ok(read) => size_bytes = size_bytes.saturating_add(read.size_bytes),
-            Err(StorageError::NotFound) => missing.push(index),
+            Err(StorageError::NotFound | StorageError::Damaged) => missing.push(index),
             Err(error) => return Err(refuse(error.into()).into()),
         }
     }

@@ -20,7 +20,7 @@ const QUARANTINE_MARKER: &str = "store-distrusted";
 /// Quarantined stores have the name of the database, this suffix and the time.
 const QUARANTINE_SUFFIX: &str = ".aside-";
 /// A machine with more quarantined stores than this needs an administrator.
-const QUARANTINED_MAX: usize = 3;
+pub(crate) const QUARANTINED_MAX: usize = 3;
 /// A snapshot has the name of the database and this suffix until it is complete.
 const INCOMING_SUFFIX: &str = ".incoming";
 /// How long to wait for a description of the cluster's log. Without it, the node continues with the store that it has.
@@ -306,7 +306,11 @@ fn marker(database: &Path) -> PathBuf {
     database.with_file_name(QUARANTINE_MARKER)
 }
 
-fn write_marker(database: &Path, why: &str) -> io::Result<()> {
+/// Lets the next start quarantine the store.
+///
+/// # Errors
+/// If the disk fails.
+pub fn write_marker(database: &Path, why: &str) -> io::Result<()> {
     let path = marker(database);
     let mut file = File::create(&path)?;
     file.write_all(why.as_bytes())?;
@@ -324,7 +328,7 @@ fn remove_marker(database: &Path) -> Result<(), BootstrapError> {
     }
 }
 
-fn count_quarantined(database: &Path) -> Result<usize, BootstrapError> {
+pub(crate) fn count_quarantined(database: &Path) -> Result<usize, BootstrapError> {
     let folder = database.parent().unwrap_or(Path::new("."));
     let failed = |source| BootstrapError::File { what: "read", path: folder.to_owned(), source };
     let name = database.file_name().unwrap_or_default().to_string_lossy();

@@ -1,15 +1,19 @@
 //! Uploaded files that all nodes share, in an object store of NATS with as many replicas as the log.
 
+mod space;
+mod sweep;
+
 use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use alphorn_log::jetstream::{Names, media_config};
-use alphorn_media::storage::{SharedStore, SharedStoreReader, StorageError};
+use alphorn_media::storage::{SharedStore, SharedStoreReader, StorageError, UnusedKeys};
 use async_nats::Client;
 use async_nats::jetstream::consumer::push::OrderedConfig;
 use async_nats::jetstream::context::GetStreamErrorKind;
 use async_nats::jetstream::object_store::{
-    DeleteErrorKind, GetErrorKind, ObjectInfo, ObjectMetadata, ObjectStore,
+    DeleteErrorKind, GetErrorKind, InfoErrorKind, ObjectInfo, ObjectMetadata, ObjectStore,
 };
 use async_nats::jetstream::stream::DirectGetErrorKind;
 use async_nats::jetstream::{self, ErrorCode};
@@ -17,6 +21,9 @@ use futures_util::future::BoxFuture;
 use futures_util::{FutureExt as _, StreamExt as _};
 use tokio::sync::OnceCell;
 use tokio_util::io::StreamReader;
+
+pub use self::space::{FileSpace, file_share_of};
+use crate::Members;
 
 /// Timeout for opening or deleting an object, and for storing one in addition to the time for its bytes.
 const OBJECT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -31,13 +38,13 @@ const DESCRIPTIONS_MAX: usize = 50_000;
 #[derive(Debug, Clone)]
 pub struct SharedMedia(Arc<Inner>);
 
-/// Returns the SHA-256 that the log has for an object, in hexadecimal digits.
-pub type MediaHashes = Arc<dyn Fn(String) -> BoxFuture<'static, Option<String>> + Send + Sync>;
-
 struct Inner {
     client: Client,
     names: Names,
-    hashes: MediaHashes,
+    /// Knows the size of the log servers, if Alphorn manages them.
+    members: Option<Members>,
+    /// The size of the files that this node is storing.
+    arriving_bytes: AtomicU64,
     store: OnceCell<ObjectStore>,
 }
 
@@ -60,8 +67,14 @@ async fn with_timeout<T>(
 
 impl SharedMedia {
     /// Creates a handle without connecting.
-    pub fn new(client: Client, names: Names, hashes: MediaHashes) -> Self {
-        Self(Arc::new(Inner { client, names, hashes, store: OnceCell::new() }))
+    pub fn new(client: Client, names: Names, members: Option<Members>) -> Self {
+        Self(Arc::new(Inner {
+            client,
+            names,
+            members,
+            arriving_bytes: AtomicU64::new(0),
+            store: OnceCell::new(),
+        }))
     }
 
     async fn store(&self) -> Result<&ObjectStore, StorageError> {
@@ -144,6 +157,7 @@ impl SharedStore for SharedMedia {
             let bytes = file.metadata().await?.len();
             let limit = OBJECT_TIMEOUT + Duration::from_secs(bytes / BYTES_PER_SECOND_MIN);
             with_timeout(limit, async {
+                let _reservation = this.reserve(bytes).await?;
                 let metadata = ObjectMetadata { name, ..ObjectMetadata::default() };
                 this.store().await?.put(metadata, &mut file).await.map_err(failed)?;
                 Ok(())
@@ -157,6 +171,7 @@ impl SharedStore for SharedMedia {
         let this = self.clone();
         with_timeout(OBJECT_TIMEOUT, async move {
             match this.store().await?.get(&name).await {
+                Ok(object) if object.info().deleted => Err(StorageError::NotFound),
                 Ok(object) if object.info().bucket != this.0.names.media_bucket() => {
                     this.read_mirrored(object.info()).await
                 }
@@ -168,9 +183,22 @@ impl SharedStore for SharedMedia {
         .boxed()
     }
 
-    fn expected_sha256(&self, name: &str) -> BoxFuture<'static, Option<String>> {
-        // The name is a path that ends with the object's name.
-        (self.0.hashes)(name.rsplit('/').next().unwrap_or_default().to_owned())
+    fn contains(&self, name: String) -> BoxFuture<'static, Result<bool, StorageError>> {
+        let this = self.clone();
+        with_timeout(OBJECT_TIMEOUT, async move {
+            match this.store().await?.info(&name).await {
+                Ok(object) => Ok(!object.deleted),
+                Err(error) if error.kind() == InfoErrorKind::NotFound => Ok(false),
+                Err(error) => Err(failed(error)),
+            }
+        })
+        .boxed()
+    }
+
+    fn sweep(&self, before_ms: u64, unused: UnusedKeys) -> BoxFuture<'static, Result<u64, StorageError>> {
+        let this = self.clone();
+        async move { sweep::sweep(&this.0.client, &this.0.names, before_ms, unused).await.map_err(failed) }
+            .boxed()
     }
 
     fn delete(&self, name: String) -> BoxFuture<'static, Result<(), StorageError>> {

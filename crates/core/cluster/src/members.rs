@@ -133,6 +133,9 @@ struct NodeAnnouncement {
     restart: Option<PendingRestart>,
     #[serde(default)]
     quiet_ms: u64,
+    /// The bytes that the log server on the node's machine may store.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    log_capacity: Option<u64>,
     /// A fenced node has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     claim: Option<NumberClaim>,
@@ -224,6 +227,7 @@ pub struct Members {
     other_calls: Arc<watch::Sender<Vec<(u32, CallContact)>>>,
     /// The restart that this node waits for, and its quiet time.
     upgrade: Arc<Mutex<(Option<PendingRestart>, u64)>>,
+    log_capacity: Arc<Mutex<Option<u64>>>,
     leaving: watch::Receiver<bool>,
 }
 
@@ -251,6 +255,7 @@ impl Members {
             own_calls: Arc::new(watch::channel(None).0),
             other_calls: Arc::new(watch::channel(Vec::new()).0),
             upgrade: Arc::default(),
+            log_capacity: Arc::default(),
             leaving,
         }
     }
@@ -274,6 +279,27 @@ impl Members {
     /// Announces the restart that this node waits for, and how long it has run a new version without a crash.
     pub fn announce_upgrade(&self, restart: Option<PendingRestart>, quiet_ms: u64) {
         *self.upgrade.lock() = (restart, quiet_ms);
+    }
+
+    /// Announces how many bytes the log server on this machine may store.
+    pub fn announce_log_capacity(&self, bytes: u64) {
+        *self.log_capacity.lock() = Some(bytes);
+    }
+
+    /// The bytes that the smallest log server of any site may store, as far as that is known.
+    pub fn log_capacity(&self) -> Option<u64> {
+        let own = *self.log_capacity.lock();
+
+        self.peers.lock().values().filter_map(|peer| peer.announcement.log_capacity).chain(own).min()
+    }
+
+    /// Returns true if no node of this site with a lower number is up. It does the chores for which a standby site has no lease.
+    pub fn is_first_at_site(&self) -> bool {
+        let is_before = |other: &NodeRelease| {
+            other.is_current && other.site == self.cluster.site() && other.node < self.cluster.node()
+        };
+
+        !self.releases().iter().any(is_before)
     }
 
     /// The releases of this node and of those that are up.
@@ -362,6 +388,7 @@ impl Members {
             highest_level: release::highest_level(),
             restart,
             quiet_ms,
+            log_capacity: *self.log_capacity.lock(),
             ready: *self.cluster.state().borrow() == State::Live && !*self.leaving.borrow(),
             now_ms: cluster_time::machine_ms(),
             agreed_ms: cluster_time::agreed_ms(),

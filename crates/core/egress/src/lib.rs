@@ -90,6 +90,7 @@ pub struct Egress {
     destinations: Destinations,
     timeout: Duration,
     resolver: Resolver,
+    ignores_mute: bool,
 }
 
 impl Egress {
@@ -122,7 +123,17 @@ impl Egress {
             destinations,
             timeout,
             resolver: Resolver::default(),
+            ignores_mute: false,
         })
+    }
+
+    /// Lets requests leave while the server is mute. Only for reading what a restored server needs.
+    pub const fn ignore_mute(&mut self) {
+        self.ignores_mute = true;
+    }
+
+    fn check_unmuted(&self) -> Result<(), EgressError> {
+        if self.ignores_mute { Ok(()) } else { check_unmuted() }
     }
 
     /// Sends JSON with `POST`. Returns the status and the body of the response.
@@ -150,7 +161,7 @@ impl Egress {
         proxy: &Proxy,
         Target { host, port, .. }: &Target,
     ) -> Result<String, EgressError> {
-        check_unmuted()?;
+        self.check_unmuted()?;
         if self.destinations.trusts(host) || proxy.resolves(host) {
             return Ok(host.clone());
         }
@@ -198,7 +209,7 @@ impl Egress {
     /// # Errors
     /// If there is none.
     pub async fn resolve(&self, host: &str, port: u16) -> Result<Vec<SocketAddr>, EgressError> {
-        check_unmuted()?;
+        self.check_unmuted()?;
         let found = self
             .resolver
             .resolve(host, port, self.destinations.trusts(host))

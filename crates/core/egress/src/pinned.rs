@@ -116,6 +116,7 @@ impl Egress {
             destinations,
             timeout,
             resolver: crate::Resolver::default(),
+            ignores_mute: false,
         })
     }
 }

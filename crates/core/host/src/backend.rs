@@ -1,21 +1,23 @@
 //! Opens the engine on the database in the data directory, and closes it.
 
+use std::path::Path;
 use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-use alphorn_cluster::{SharedMedia, StoreBootstrap, catch_up, serve_snapshots, watch_quarantine};
+use alphorn_cluster::{
+    Members, SharedMedia, StoreBootstrap, catch_up, serve_snapshots, watch_quarantine, write_marker,
+};
 use alphorn_config::{Config, Limits, Passwords};
 use alphorn_engine::{Dependencies, Engine, Notifier, PasswordCost};
 use alphorn_log::jetstream::{ClusterHandle, Settings};
 use alphorn_log::{EmbeddedLog, JetStreamLog, Log};
-use alphorn_media::storage::Storage;
+use alphorn_media::storage::{MediaHashes, SharedStore, Storage, StorageError};
 use alphorn_media::{MediaConfig, MediaRepository};
 use alphorn_model::{Clock, OwnedServerName, SystemClock, SystemEntropy};
-use alphorn_store::Store;
+use alphorn_store::{Store, StoreError, Writer, maintenance};
 use anyhow::Context as _;
 use futures_util::FutureExt as _;
-use futures_util::future::BoxFuture;
 
 use crate::data_dir::DataDir;
 use crate::identity::SigningKey;
@@ -55,7 +57,6 @@ impl Backend {
         let signer = alphorn_domain::Signer::from_seed(name.clone(), &key.version, &key.seed)
             .context("the signing key is invalid")?;
         let notifier = Arc::new(Notifier::default());
-        let observer: Arc<Notifier> = Arc::clone(&notifier);
         // The database of a single server is the log itself. In a cluster, it can be restored from the log.
         let is_single_server = !cluster::is_node(config);
         cluster::check_store(&path, config)?;
@@ -69,14 +70,8 @@ impl Backend {
             };
             bootstrap.run().await?;
         }
-        let (store, writer) = Store::open(&path, is_single_server, observer)
-            .with_context(|| format!("cannot open the database {}", path.display()))?;
-        if !is_single_server {
-            writer.set_meta("cluster", &config.cluster.name).context("cannot write to the database")?;
-        }
-        let applied = store.read(|reader| reader.applied()).context("cannot read the database")?;
-        notifier.set_applied(applied);
-        notifier.epochs().set(store.read(|reader| reader.epochs()).context("cannot read the database")?);
+        let (store, writer) = open_store(&path, config, &notifier)?;
+        let applied = notifier.applied();
         metrics.set_last_sequence(applied);
         let mut quarantine = None;
         let (log, writer, cluster): (Arc<dyn Log>, _, _) = if is_single_server {
@@ -104,7 +99,7 @@ impl Backend {
             }
             up?;
             let secret = cluster::secret(&config.cluster)?.to_owned();
-            tokio::spawn(serve_snapshots(cluster.clone(), secret.into(), path));
+            tokio::spawn(serve_snapshots(cluster.clone(), secret.into(), store.clone()));
             (Arc::new(TimedLog::new(log, metrics)), writer, Some(cluster))
         };
         let write_budget = budgets::writes(&config.limits, folder.root().to_owned(), Arc::clone(&clock));
@@ -127,6 +122,34 @@ impl Backend {
     pub fn into_writer(self) -> WriterHandle {
         WriterHandle(self.writer)
     }
+}
+
+/// Opens the database, and tells the notifier where its log is. A node replaces a damaged one at its next start.
+fn open_store(path: &Path, config: &Config, notifier: &Arc<Notifier>) -> anyhow::Result<(Store, Writer)> {
+    let is_node = cluster::is_node(config);
+    maintenance::remove_leftovers(path);
+
+    let open = || {
+        let (store, writer) = Store::open(path, !is_node, Arc::<Notifier>::clone(notifier))?;
+        if is_node {
+            writer.set_meta("cluster", &config.cluster.name)?;
+        }
+        notifier.set_applied(store.read(|reader| reader.applied())?);
+        notifier.epochs().set(store.read(|reader| reader.epochs())?);
+        Ok((store, writer))
+    };
+
+    open().or_else(|error: StoreError| {
+        let remedy = match (error.is_damage(), is_node) {
+            (false, _) => "",
+            (true, false) => ", which is damaged (`alphorn store repair` mends it)",
+            (true, true) => {
+                write_marker(path, &format!("it is damaged: {error}"))?;
+                ", which is damaged (the next start replaces it)"
+            }
+        };
+        Err(error).with_context(|| format!("cannot open the database {}{remedy}", path.display()))
+    })
 }
 
 /// Gives a new server all features at once.
@@ -170,24 +193,22 @@ pub fn open_media(
     limits: &Limits,
     engine: &Engine,
     cluster: Option<&ClusterHandle>,
+    members: Option<&Members>,
 ) -> anyhow::Result<Arc<MediaRepository>> {
     let path = folder.path(MEDIA);
-    let storage = match cluster {
-        None => Storage::open_local(&path),
-        Some(cluster) => {
-            let engine = engine.clone();
-            let hashes = move |object: String| -> BoxFuture<'static, Option<String>> {
-                let engine = engine.clone();
-                async move {
-                    engine.read(move |reader| Ok(reader.hash_of_object(&object)?)).await.ok().flatten()
-                }
-                .boxed()
-            };
-            let remote =
-                SharedMedia::new(cluster.client().clone(), cluster.names().clone(), Arc::new(hashes));
-            Storage::replicated(&path, Arc::new(remote))
+    let embedded = cluster.map(|cluster| -> Arc<dyn SharedStore> {
+        Arc::new(SharedMedia::new(cluster.client().clone(), cluster.names().clone(), members.cloned()))
+    });
+    let engine = engine.clone();
+    let hashes: MediaHashes = Arc::new(move |object| {
+        let engine = engine.clone();
+        async move {
+            let hash = engine.read(move |reader| Ok(reader.hash_of_object(&object)?)).await;
+            hash.map_err(|refusal| StorageError::Unavailable(refusal.message.into()))
         }
-    };
+        .boxed()
+    });
+    let storage = Storage::open(&path, embedded, hashes);
     let storage = storage.with_context(|| format!("cannot open the media folder {}", path.display()))?;
     let thumbnails = &limits.thumbnails;
     let config = MediaConfig {

@@ -18,9 +18,10 @@ pub(crate) fn rate(rate: Rate) -> budget::Rate {
 /// Creates the write budget. A part of the disk with `data_dir` is reserved for messages.
 pub(crate) fn writes(limits: &Limits, data_dir: PathBuf, clock: Arc<dyn Clock>) -> WriteBudget {
     let reserve = limits.disk_reserve_bytes;
-    let has_room = move || {
+    let has_room = move |bytes: u64| {
         // If the free space is unknown, only writing shows when the disk is full.
-        os::disk_space(&data_dir).is_none_or(|(free, total)| free > reserve.min(total / 10))
+        os::disk_space(&data_dir)
+            .is_none_or(|(free, total)| free.saturating_sub(bytes) > reserve.min(total / 10))
     };
     let budget = WriteBudget::default()
         .with_account_data_bytes_max(limits.max_account_data_bytes)

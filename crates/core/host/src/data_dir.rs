@@ -8,6 +8,8 @@ use std::path::{Path, PathBuf};
 
 /// The marker file of an incomplete restore.
 pub const RESTORING: &str = "restoring";
+/// Exists while the server fetches files from a backup.
+pub const FETCHING_FILES: &str = "fetching-files.json";
 /// Contains the time of the last backup, in milliseconds since 1970.
 pub const LAST_BACKUP: &str = "last_backup";
 /// The file in the data directory: a line with the authority's URL, then key and chain in PEM format. A single file is

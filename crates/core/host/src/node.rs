@@ -64,6 +64,12 @@ impl Node {
         };
     }
 
+    /// Returns a function that says whether this node does the chores of its site.
+    pub fn is_first_at_site(&self) -> impl Fn() -> bool + Send + Sync + use<> {
+        let members = self.members.clone();
+        move || members.as_ref().is_none_or(Members::is_first_at_site)
+    }
+
     /// Returns the leases of a cluster.
     #[must_use]
     pub fn leases(&self) -> Option<Leases> {

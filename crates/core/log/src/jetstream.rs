@@ -332,6 +332,11 @@ impl ClusterHandle {
         self.health.is_store_quarantined()
     }
 
+    /// Fences this node, so that it restarts and replaces its store.
+    pub fn quarantine_store(&self, reason: &str) {
+        self.health.quarantine_store(reason);
+    }
+
     /// Fences this node: it must not write until an administrator has solved the problem.
     pub fn fence(&self, reason: &str) {
         self.health.fence(reason);

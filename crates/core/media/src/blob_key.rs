@@ -31,6 +31,14 @@ impl BlobKey {
         if valid { Ok(Self(text.to_owned())) } else { Err(InvalidBlobKey) }
     }
 
+    /// Parses the name that an upload has in a shared store. Other objects have none of this form.
+    #[must_use]
+    pub fn of_name(name: &str) -> Option<Self> {
+        let (folders, key) = name.rsplit_once('/')?;
+
+        Self::parse(key).ok().filter(|key| folders == format!("{}/{}", key.shard(), key.subshard()))
+    }
+
     /// The key as text.
     #[must_use]
     pub fn as_str(&self) -> &str {

@@ -1,20 +1,15 @@
 //! The media repository: storage and thumbnails.
 
-use std::{
-    collections::HashMap,
-    ops::Range,
-    sync::{Arc, Weak},
-};
+use std::{ops::Range, sync::Arc};
 
 use bytes::Bytes;
 use futures_util::{Stream, stream};
-use parking_lot::Mutex;
 
 use crate::{
     BlobKey, BlobRead, ContentInfo, ImageFormat, ImageHeader, MediaConfig, PutError, StorageError,
     ThumbnailError, ThumbnailRequest,
     image_header::{detect_format, inspect_header},
-    storage::{ObjectPath, Storage},
+    storage::{ObjectPath, PathLocks, Storage},
     thumbnail::{RenderResult, Workers, render},
 };
 
@@ -44,7 +39,7 @@ pub struct MediaRepository {
     workers: Workers,
     config: Arc<MediaConfig>,
     /// Locks of thumbnails that are being created. Further requests for the same thumbnail wait for it.
-    in_progress: Arc<Mutex<HashMap<ObjectPath, Weak<tokio::sync::Mutex<()>>>>>,
+    in_progress: Arc<PathLocks>,
 }
 
 impl MediaRepository {
@@ -83,14 +78,14 @@ impl MediaRepository {
 
     /// Deletes an upload and its thumbnails.
     pub async fn delete(&self, key: &BlobKey) -> Result<(), StorageError> {
-        self.storage.delete(key).await?;
+        let deleted = self.storage.delete(key).await;
         let prefix = ObjectPath::thumbnail(key, "");
         for entry in self.storage.list(&ObjectPath::thumbnail_folder(key), FOLDER_ENTRIES_MAX).await? {
             if entry.path.as_str().starts_with(prefix.as_str()) {
                 self.storage.delete_at(&entry.path).await?;
             }
         }
-        Ok(())
+        deleted
     }
 
     /// Returns a stored thumbnail, or creates it.
@@ -111,7 +106,7 @@ impl MediaRepository {
         }
         self.workers
             .run(async |slot| {
-                let lock = self.thumbnail_lock(&path);
+                let lock = self.in_progress.of(&path);
                 let _guard = lock.lock().await;
                 if let Some(found) = self.cached(&path).await {
                     return Ok(found);
@@ -197,18 +192,6 @@ impl MediaRepository {
             count = count.saturating_sub(1);
         }
         Ok(())
-    }
-
-    /// Returns the lock of a thumbnail. Unused locks are removed, so there are never more locks than waiting requests.
-    fn thumbnail_lock(&self, path: &ObjectPath) -> Arc<tokio::sync::Mutex<()>> {
-        let mut in_progress = self.in_progress.lock();
-        in_progress.retain(|_, lock| lock.strong_count() > 0);
-        if let Some(lock) = in_progress.get(path).and_then(Weak::upgrade) {
-            return lock;
-        }
-        let lock = Arc::default();
-        in_progress.insert(path.clone(), Arc::downgrade(&lock));
-        lock
     }
 }
 

@@ -1,26 +1,34 @@
-//! Stores files in a local folder, or in any store that the `object_store` crate supports.
-//!
-//! The local folder has its own implementation, although `object_store` supports local file systems, too. Unfinished
-//! uploads must be in one folder, so that deleting them at start is limited work (`object_store` writes them next to
-//! their targets). A folder that a concurrent upload has just created must be durable before the response is sent. And
-//! a full disk must be distinguished from other failures.
+//! Stores files in a local folder. That is their home on a single server. If their home is a [`SharedStore`], such as the log
+//! servers of a cluster or a bucket, the folder is a cache.
 
+mod cache;
 mod local;
-#[cfg(feature = "object-store")]
-mod objects;
 mod parts;
-mod replicated;
+mod shared;
+mod verify;
 
-use std::{io, ops::Range, path::Path, time::SystemTime};
+use std::{
+    collections::{BTreeSet, HashMap},
+    io,
+    ops::Range,
+    path::Path,
+    sync::{Arc, Weak},
+    time::SystemTime,
+};
 
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt as _, stream::BoxStream};
+use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};
 
+use self::local::{LocalFiles, LocalWriter};
 use crate::blob_key::BlobKey;
 
 pub use parts::UploadPart;
-pub use replicated::{SharedStore, SharedStoreReader};
+pub use shared::{Buckets, MediaHashes, SharedStore, SharedStoreReader, UnusedKeys};
+
+/// How often one read fetches a file.
+const FETCHES_MAX: usize = 3;
 
 /// Why a storage operation failed.
 #[derive(Debug, thiserror::Error)]
@@ -31,6 +39,12 @@ pub enum StorageError {
     /// The storage is full. Files can still be read.
     #[error("media storage is full")]
     StorageFull,
+    /// The space that files may take is used up.
+    #[error("the space for files is used up")]
+    NoRoom,
+    /// The content differs from the upload.
+    #[error("its content was modified")]
+    Damaged,
     /// The requested range exceeds the file, or the file is shorter than its metadata says.
     #[error("range exceeds the stored {size_bytes} bytes")]
     OutOfRange {
@@ -38,8 +52,8 @@ pub enum StorageError {
         size_bytes: u64,
     },
     /// The storage does not respond or fails.
-    #[error("media storage failed")]
-    Unavailable(#[source] Box<dyn std::error::Error + Send + Sync>),
+    #[error("media storage failed: {0}")]
+    Unavailable(Box<dyn std::error::Error + Send + Sync>),
 }
 
 impl From<io::Error> for StorageError {
@@ -135,6 +149,11 @@ impl ObjectPath {
         format!("thumbnails/{}", key.shard())
     }
 
+    /// The key, if this is the path of an upload.
+    pub(crate) fn key(&self) -> Option<BlobKey> {
+        BlobKey::of_name(&self.0)
+    }
+
     pub(crate) fn is_thumbnail(&self) -> bool {
         self.0.starts_with("thumbnails/")
     }
@@ -144,48 +163,82 @@ impl ObjectPath {
     }
 }
 
-/// The media storage of this server.
-#[derive(Debug, Clone)]
-pub struct Storage(Backend);
+/// The media storage of this server. Cheap to clone.
+#[derive(Clone)]
+pub struct Storage(Arc<Inner>);
 
-#[derive(Debug, Clone)]
-enum Backend {
-    Local(local::LocalFiles),
-    Replicated(replicated::ReplicatedFiles),
-    #[cfg(feature = "object-store")]
-    Objects(objects::Objects),
+struct Inner {
+    files: LocalFiles,
+    /// The log servers of a cluster.
+    embedded: Option<Arc<dyn SharedStore>>,
+    hashes: MediaHashes,
+    buckets: Mutex<Buckets>,
+    /// The backup, while files are restored from it.
+    backup: Mutex<Option<Arc<dyn SharedStore>>>,
+    /// Further requests for a file that is being fetched wait for it.
+    fetching: PathLocks,
+    growth: cache::Growth,
+    /// Files of which no good copy was found.
+    lost: Mutex<BTreeSet<BlobKey>>,
 }
 
-enum Writer {
-    Local(local::LocalWriter),
-    Replicated(replicated::ReplicatedWriter),
-    #[cfg(feature = "object-store")]
-    Objects(objects::ObjectWriter),
+impl std::fmt::Debug for Storage {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.debug_tuple("Storage").field(&self.0.files).finish()
+    }
+}
+
+/// A lock for each path. Unused ones are removed, so there are never more locks than waiting requests.
+#[derive(Debug, Default)]
+pub(crate) struct PathLocks(pub(crate) Mutex<HashMap<ObjectPath, Weak<tokio::sync::Mutex<()>>>>);
+
+impl PathLocks {
+    pub(crate) fn of(&self, path: &ObjectPath) -> Arc<tokio::sync::Mutex<()>> {
+        let mut locks = self.0.lock();
+        locks.retain(|_, lock| lock.strong_count() > 0);
+        if let Some(lock) = locks.get(path).and_then(Weak::upgrade) {
+            return lock;
+        }
+
+        let lock = Arc::default();
+        locks.insert(path.clone(), Arc::downgrade(&lock));
+        lock
+    }
 }
 
 impl Storage {
-    /// Opens a local folder, or creates it, and deletes unfinished uploads that remained after a crash.
+    fn new(files: LocalFiles, embedded: Option<Arc<dyn SharedStore>>, hashes: MediaHashes) -> Self {
+        Self(Arc::new(Inner {
+            files,
+            embedded,
+            hashes,
+            buckets: Mutex::default(),
+            backup: Mutex::default(),
+            fetching: PathLocks::default(),
+            growth: cache::Growth::default(),
+            lost: Mutex::default(),
+        }))
+    }
+
+    /// Opens a local folder, or creates it, and deletes unfinished uploads that remained after a crash. `embedded` is the store
+    /// of a cluster. Files that come from elsewhere are verified with `hashes`.
+    pub fn open(
+        folder: &Path,
+        embedded: Option<Arc<dyn SharedStore>>,
+        hashes: MediaHashes,
+    ) -> Result<Self, StorageError> {
+        Ok(Self::new(LocalFiles::open(folder)?, embedded, hashes))
+    }
+
+    /// Like [`Storage::open`], for the local folder alone.
     pub fn open_local(folder: &Path) -> Result<Self, StorageError> {
-        Ok(Self(Backend::Local(local::LocalFiles::open(folder)?)))
+        Self::open(folder, None, shared::no_hashes())
     }
 
     /// Opens a local folder for reading, without changing anything in it. Another process may be using it.
     #[must_use]
     pub fn open_local_read_only(folder: &Path) -> Self {
-        Self(Backend::Local(local::LocalFiles::open_read_only(folder)))
-    }
-
-    /// Opens a local folder as a cache of a store that all nodes of a cluster share.
-    pub fn replicated(folder: &Path, shared: std::sync::Arc<dyn SharedStore>) -> Result<Self, StorageError> {
-        let files = local::LocalFiles::open(folder)?;
-        Ok(Self(Backend::Replicated(replicated::ReplicatedFiles { files, shared })))
-    }
-
-    /// Uses any store that the `object_store` crate supports.
-    #[cfg(feature = "object-store")]
-    #[must_use]
-    pub fn from_object_store(store: std::sync::Arc<dyn object_store::ObjectStore>) -> Self {
-        Self(Backend::Objects(objects::Objects::new(store)))
+        Self::new(LocalFiles::open_read_only(folder), None, shared::no_hashes())
     }
 
     /// Stores a body that is received as a stream, and computes its hash. Only one piece is held in memory, and the
@@ -212,26 +265,17 @@ impl Storage {
     where
         S: Stream<Item = Result<Bytes, E>> + Send,
     {
-        let mut writer = self.begin(path).await.map_err(to_write_error)?;
-        match write_body(&mut writer, body, size_bytes_max).await {
-            Ok(stored) => {
-                writer.finish().await.map_err(to_write_error)?;
-                Ok(stored)
-            }
-            Err(error) => {
-                writer.abort().await;
-                Err(error)
-            }
-        }
-    }
+        // Dropping the writer deletes its file.
+        let mut writer = self.0.files.begin(path).await.map_err(to_write_error)?;
+        let stored = write_body(&mut writer, body, size_bytes_max).await?;
+        writer.finish().await.map_err(to_write_error)?;
 
-    async fn begin(&self, path: &ObjectPath) -> Result<Writer, StorageError> {
-        match &self.0 {
-            Backend::Local(files) => Ok(Writer::Local(files.begin(path).await?)),
-            Backend::Replicated(files) => Ok(Writer::Replicated(files.begin(path).await?)),
-            #[cfg(feature = "object-store")]
-            Backend::Objects(objects) => Ok(Writer::Objects(objects.begin(path))),
+        // Each node creates its own thumbnails.
+        if !path.is_thumbnail() {
+            self.share_upload(path, stored.size_bytes).await.map_err(to_write_error)?;
         }
+
+        Ok(stored)
     }
 
     /// Opens an upload, or a range of it.
@@ -244,12 +288,15 @@ impl Storage {
         path: &ObjectPath,
         range: Option<Range<u64>>,
     ) -> Result<BlobRead, StorageError> {
-        match &self.0 {
-            Backend::Local(files) => files.read(path, range).await,
-            Backend::Replicated(files) => files.read(path, range).await,
-            #[cfg(feature = "object-store")]
-            Backend::Objects(objects) => objects.read(path, range).await,
+        // A small cache can drop a copy between fetching and opening it.
+        for _ in 0..FETCHES_MAX {
+            match self.0.files.read(path, range.clone()).await {
+                Err(StorageError::NotFound) if !path.is_thumbnail() => self.fetch_if_missing(path).await?,
+                read => return read,
+            }
         }
+
+        self.0.files.read(path, range).await
     }
 
     /// Reads a whole file into memory. Returns `None` if it exceeds the limit.
@@ -276,16 +323,17 @@ impl Storage {
     }
 
     pub(crate) async fn delete_at(&self, path: &ObjectPath) -> Result<(), StorageError> {
-        let result = match &self.0 {
-            Backend::Local(files) => files.delete(path).await,
-            Backend::Replicated(files) => files.delete(path).await,
-            #[cfg(feature = "object-store")]
-            Backend::Objects(objects) => objects.delete(path).await,
-        };
-        match result {
+        // A store that fails must not keep the other copies.
+        let mut result = match self.0.files.delete(path).await {
             Err(StorageError::NotFound) => Ok(()),
             other => other,
+        };
+
+        for store in self.stores().into_iter().filter(|_| !path.is_thumbnail()) {
+            result = result.and(store.delete(path.as_str().to_owned()).await);
         }
+
+        result
     }
 
     /// Lists at most `count_max` files in a folder, without its subfolders.
@@ -294,25 +342,14 @@ impl Storage {
         folder: &str,
         count_max: usize,
     ) -> Result<Vec<FolderEntry>, StorageError> {
-        match &self.0 {
-            Backend::Local(files) => files.list(folder, count_max).await,
-            Backend::Replicated(replicated) => replicated.files.list(folder, count_max).await,
-            #[cfg(feature = "object-store")]
-            Backend::Objects(objects) => objects.list(folder, count_max).await,
-        }
+        self.0.files.list(folder, count_max).await
     }
 
-    /// Lists at most `count_max` uploads of one of 256 equal shards.
+    /// Lists at most `count_max` uploads in the local folder, of one of 256 equal shards.
     pub async fn list_blobs(&self, shard: u8, count_max: usize) -> Result<Vec<StoredBlob>, StorageError> {
-        let folder = hex::encode([shard]);
-        let listed = match &self.0 {
-            Backend::Local(files) => files.list_below(&folder, count_max).await?,
-            Backend::Replicated(replicated) => replicated.files.list_below(&folder, count_max).await?,
-            #[cfg(feature = "object-store")]
-            Backend::Objects(objects) => objects.list(&folder, count_max).await?,
-        };
+        let listed = self.0.files.list_below(&hex::encode([shard]), count_max).await?;
         let blobs = listed.into_iter().filter_map(|entry| {
-            let key = BlobKey::parse(entry.path.as_str().rsplit('/').next()?).ok()?;
+            let key = entry.path.key()?;
             let age = entry.modified.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
             let modified_ms = u64::try_from(age.as_millis()).unwrap_or(u64::MAX);
             Some(StoredBlob { key, modified_ms })
@@ -320,26 +357,22 @@ impl Storage {
         Ok(blobs.collect())
     }
 
-    /// Ensures that an upload exists both in the local folder and in the store that all nodes share, if there is one.
-    /// Returns true if it was copied.
-    pub async fn ensure_replicated(&self, key: &BlobKey) -> Result<bool, StorageError> {
-        match &self.0 {
-            Backend::Replicated(files) => files.ensure_replicated(&ObjectPath::original(key)).await,
-            _ => Ok(false),
-        }
-    }
-
     /// Reads an upload and returns its size and hash, for integrity checks and verified restores.
     pub async fn measure(&self, key: &BlobKey) -> Result<ContentInfo, StorageError> {
-        let mut read = self.read(key, None).await?;
-        let (mut hasher, mut size_bytes) = (Sha256::new(), 0_u64);
-        while let Some(piece) = read.stream.next().await {
-            let piece = piece?;
-            size_bytes = size_bytes.saturating_add(piece_bytes(&piece));
-            hasher.update(&piece);
-        }
-        Ok(ContentInfo { size_bytes, sha256: ContentHash(hasher.finalize().into()) })
+        measure(self.read(key, None).await?.stream).await
     }
+}
+
+async fn measure(
+    mut pieces: impl Stream<Item = Result<Bytes, StorageError>> + Unpin,
+) -> Result<ContentInfo, StorageError> {
+    let (mut hasher, mut size_bytes) = (Sha256::new(), 0_u64);
+    while let Some(piece) = pieces.next().await {
+        let piece = piece?;
+        size_bytes = size_bytes.saturating_add(piece_bytes(&piece));
+        hasher.update(&piece);
+    }
+    Ok(ContentInfo { size_bytes, sha256: ContentHash(hasher.finalize().into()) })
 }
 
 /// When writing fails because something does not exist, it is the storage's folder that is missing.
@@ -351,7 +384,7 @@ fn to_write_error(error: StorageError) -> StorageError {
 }
 
 async fn write_body<S, E>(
-    writer: &mut Writer,
+    writer: &mut LocalWriter,
     body: S,
     size_bytes_max: u64,
 ) -> Result<ContentInfo, PutError<E>>
@@ -367,43 +400,13 @@ where
             return Err(PutError::TooLarge { size_bytes_max });
         }
         hasher.update(&piece);
-        writer.write(piece).await?;
+        writer.write(&piece).await?;
     }
     Ok(ContentInfo { size_bytes, sha256: ContentHash(hasher.finalize().into()) })
 }
 
 fn piece_bytes(piece: &Bytes) -> u64 {
     u64::try_from(piece.len()).unwrap_or(u64::MAX)
-}
-
-impl Writer {
-    async fn write(&mut self, piece: Bytes) -> Result<(), StorageError> {
-        match self {
-            Self::Local(writer) => writer.write(&piece).await,
-            Self::Replicated(writer) => writer.local.write(&piece).await,
-            #[cfg(feature = "object-store")]
-            Self::Objects(writer) => writer.write(piece).await,
-        }
-    }
-
-    async fn finish(self) -> Result<(), StorageError> {
-        match self {
-            Self::Local(writer) => writer.finish().await,
-            Self::Replicated(writer) => writer.finish().await,
-            #[cfg(feature = "object-store")]
-            Self::Objects(writer) => writer.finish().await,
-        }
-    }
-
-    async fn abort(self) {
-        match self {
-            // Dropping the writer deletes its file.
-            Self::Local(writer) => drop(writer),
-            Self::Replicated(writer) => drop(writer),
-            #[cfg(feature = "object-store")]
-            Self::Objects(writer) => writer.abort().await,
-        }
-    }
 }
 
 #[cfg(test)]

@@ -1,10 +1,22 @@
-//! The body of a record in the log table. It is JSON or, after compaction, the byte 1, the length of the JSON in four bytes
-//! (big-endian), and the JSON in raw DEFLATE with [`DICTIONARY`].
+//! The body of a record in the log table. Numbers are big-endian.
+//!
+//! - Its content is JSON or, after compaction, the byte 1, the length of the JSON in four bytes, and the JSON in raw DEFLATE with
+//!   [`DICTIONARY`].
+//! - From feature level 5 on, the byte 2 and a checksum precede the content: the CRC-32 of the sequence number in eight bytes, and
+//!   of the content.
 
-use rusqlite::types::{FromSql, FromSqlResult, ValueRef};
-use zlib_rs::{Deflate, DeflateFlush, Inflate, InflateFlush, Status};
+use alphorn_model::{Record, Seq, feature_level};
+use rusqlite::{
+    Connection,
+    types::{FromSql, FromSqlResult, ValueRef},
+};
+use zlib_rs::{Deflate, DeflateFlush, Inflate, InflateFlush, Status, crc32::crc32};
+
+use crate::{Reader, Result, StoreError};
 
 const DEFLATED: u8 = 1;
+const CHECKSUMMED: u8 = 2;
+/// The size of both kinds of header.
 const HEADER_BYTES: usize = 5;
 const WINDOW_BITS: u8 = 15;
 /// Larger records stay as they are, because writes wait while one is deflated.
@@ -26,12 +38,68 @@ const DICTIONARY: &str = concat!(
     r#"","sender":"@","signatures":{"":{"ed25519:a_"}},"type":"m.room.encrypted"},"transaction":{"user":"@","device":"","id":""}}}}]}"#,
 );
 
-/// The JSON of a record. A damaged body is passed on as it is, and fails where it is parsed or hashed.
+/// A body as it is stored.
 pub(crate) struct Body(pub(crate) Vec<u8>);
 
 impl FromSql for Body {
+    /// A value whose type is damaged fails later, when its record can be named.
     fn column_result(value: ValueRef<'_>) -> FromSqlResult<Self> {
-        value.as_blob().map(|stored| Self(inflate(stored).unwrap_or_else(|| stored.to_vec())))
+        Ok(Self(value.as_bytes().unwrap_or_default().to_vec()))
+    }
+}
+
+impl Body {
+    pub(crate) fn has_checksum(&self) -> bool {
+        self.0.first() == Some(&CHECKSUMMED)
+    }
+
+    pub(crate) fn is_deflated(&self) -> bool {
+        self.0.get(if self.has_checksum() { HEADER_BYTES } else { 0 }) == Some(&DEFLATED)
+    }
+
+    /// Returns the JSON, after verifying the checksum if there is one.
+    pub(crate) fn json(&self, seq: Seq) -> Result<Vec<u8>> {
+        let damaged = |why: &str| StoreError::Record { seq, why: why.to_owned() };
+
+        let content = match self.0.split_first_chunk::<HEADER_BYTES>() {
+            Some(([CHECKSUMMED, sum @ ..], content)) if *sum == checksum(seq, content) => content,
+            Some(([CHECKSUMMED, ..], _)) => return Err(damaged("it does not match its checksum")),
+            _ => &self.0,
+        };
+
+        match content.first() {
+            Some(b'{') => Ok(content.to_vec()),
+            _ => inflate(content).ok_or_else(|| damaged("it is damaged")),
+        }
+    }
+}
+
+fn checksum(seq: Seq, content: &[u8]) -> [u8; 4] {
+    crc32(crc32(0, &seq.to_be_bytes()), content).to_be_bytes()
+}
+
+/// Whether new bodies get a checksum. Earlier releases cannot read those.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct BodyFormat {
+    pub(crate) has_checksum: bool,
+}
+
+impl BodyFormat {
+    pub(crate) fn of_log(connection: &Connection) -> Result<Self> {
+        Ok(Self { has_checksum: Reader::new(connection, None).feature_level()? >= feature_level::FIFTH })
+    }
+
+    /// Follows an accepted record. The one that raises the level is the first with a checksum.
+    pub(crate) fn follow(&mut self, record: &Record) {
+        self.has_checksum |= feature_level::raised_by(record) >= Some(feature_level::FIFTH);
+    }
+
+    pub(crate) fn body(self, seq: Seq, content: &[u8]) -> Vec<u8> {
+        if !self.has_checksum {
+            return content.to_vec();
+        }
+
+        [&[CHECKSUMMED][..], &checksum(seq, content), content].concat()
     }
 }
 
@@ -71,5 +139,22 @@ mod tests {
         let json = br#"{"v":1,"id":"a","aggregate":{"room":"!b"},"prev":1}"#;
         assert_eq!(inflate(&hex::decode("01000000334389ce445cf199848850c35a00").unwrap()).unwrap(), json);
         assert!(deflate(json).unwrap().len() < json.len() / 2);
+        assert_eq!(hex::encode(BodyFormat { has_checksum: true }.body(7, b"{}")), "0204bad34f7b7d");
+    }
+
+    #[test]
+    fn every_changed_bit_is_noticed() {
+        let json = br#"{"v":1,"id":"a","aggregate":{"room":"!b"},"prev":1}"#;
+        for content in [json.to_vec(), deflate(json).unwrap()] {
+            let stored = BodyFormat { has_checksum: true }.body(7, &content);
+            assert_eq!(Body(stored.clone()).json(7).unwrap(), json);
+            assert!(Body(stored.clone()).json(6).is_err(), "another number");
+
+            for bit in 0..stored.len() * 8 {
+                let mut changed = stored.clone();
+                changed[bit / 8] ^= 1 << (bit % 8);
+                assert!(Body(changed).json(7).is_err(), "bit {bit}");
+            }
+        }
     }
 }

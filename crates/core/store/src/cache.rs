@@ -14,7 +14,7 @@ use lru::LruCache;
 use parking_lot::Mutex;
 
 use crate::{
-    markers::Markers, outlier_cache::OutlierCache, query_cache::QueryCache,
+    damage::KnownDamage, markers::Markers, outlier_cache::OutlierCache, query_cache::QueryCache,
     transaction_filter::TransactionFilter, turn::Turn,
 };
 
@@ -31,6 +31,7 @@ pub(crate) struct Caches {
     pub(crate) markers: Arc<Markers>,
     pub(crate) transactions: TransactionFilter,
     pub(crate) turn: Arc<Turn>,
+    pub(crate) damage: KnownDamage,
 }
 
 impl Caches {
@@ -42,6 +43,7 @@ impl Caches {
             markers: Arc::new(Markers::new(applied)),
             transactions: TransactionFilter::default(),
             turn: Arc::default(),
+            damage: KnownDamage::default(),
         }
     }
 }

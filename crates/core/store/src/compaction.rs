@@ -4,6 +4,7 @@
 //! A round examines records in the order of the log: first those that earlier rounds had to leave, then those after the
 //! [horizon](Horizon). Each of its steps is one transaction, and leaves a log from which the tables can be rebuilt.
 
+mod evidence;
 mod rules;
 #[cfg(test)]
 mod tests;
@@ -18,11 +19,12 @@ use parking_lot::MutexGuard;
 use rusqlite::{Connection, ErrorCode};
 use sha2::{Digest as _, Sha256};
 
+use self::evidence::Halt;
 use self::rules::{Rules, Verdict};
 use crate::{
     Reader, Result, StoreError,
     apply::head,
-    body::deflate,
+    body::{BodyFormat, deflate},
     connection::{execute_cached, open_second_writer},
     gaps,
     horizon::Horizon,
@@ -36,6 +38,8 @@ use crate::{
 const BYTES_PER_RECORD: usize = 4_096;
 /// A step examines this many records even if the writer waits, so that a busy server still compacts faster than it writes.
 const RECORDS_MIN: usize = 8;
+/// For each record that a step may examine, it may read this many later ones in search of evidence.
+const SEARCHED_PER_RECORD: usize = 8;
 /// After this many records, the changed pages are moved to the database. Otherwise a sender would wait for that.
 const RECORDS_PER_CHECKPOINT: usize = 2_048;
 
@@ -71,12 +75,13 @@ impl Compaction {
         // The last record says where the log ends.
         limit.up_to = limit.up_to.min(reader.applied()?.saturating_sub(1));
         let is_allowed = reader.feature_level()? >= FOURTH;
+        let rules = Rules::begin(&reader)?;
         connection.busy_timeout(Duration::ZERO)?;
         Ok(is_allowed.then(|| Self {
             connection,
             turn,
             limit,
-            rules: Rules::default(),
+            rules,
             examined: 0,
             removed: 0,
             since_checkpoint: 0,
@@ -99,7 +104,7 @@ impl Compaction {
     /// Examines at most `records` records, and fewer if the writer waits. Returns false at the end of the round.
     ///
     /// # Errors
-    /// If the database fails or a record is damaged. The step has then changed nothing.
+    /// If the database fails, a record is damaged, or the tables lack a row without a reason in the log. The step has then changed nothing.
     pub fn step(&mut self, records: usize) -> Result<bool> {
         let turn = Arc::clone(&self.turn);
         let guard = turn.lock();
@@ -133,9 +138,14 @@ impl Compaction {
     fn examine(&mut self, records: usize) -> Result<bool> {
         let before = Horizon::read(&self.connection)?;
         let (mut horizon, mut has_more, mut bytes) = (before, true, 0);
+        self.rules.evidence.allow(records * SEARCHED_PER_RECORD);
         if gaps::pin_voids(&self.connection, &mut horizon.pinned, records)? {
             for count in 1..=records {
-                let size = self.examine_next(&mut horizon)?;
+                let size = match self.examine_next(&mut horizon) {
+                    Ok(size) => size,
+                    Err(Halt::Pause) => break,
+                    Err(Halt::Failed(error)) => return Err(error),
+                };
                 (has_more, bytes) = (size.is_some(), bytes + size.unwrap_or(0));
                 if !has_more
                     || bytes >= records * BYTES_PER_RECORD
@@ -145,8 +155,10 @@ impl Compaction {
                 }
             }
         }
-        for row in self.rewritten.drain(..) {
-            self.connection.prepare_cached("INSERT INTO log VALUES (?1, ?2)")?.execute(row)?;
+        let format = BodyFormat::of_log(&self.connection)?;
+        for (seq, content) in self.rewritten.drain(..) {
+            let mut insert = self.connection.prepare_cached("INSERT INTO log VALUES (?1, ?2)")?;
+            insert.execute((seq, format.body(seq, &content)))?;
         }
         if horizon != before {
             horizon.save(&self.connection)?;
@@ -155,7 +167,7 @@ impl Compaction {
     }
 
     /// Returns the size of the record, or `None` if there is none left.
-    fn examine_next(&mut self, horizon: &mut Horizon) -> Result<Option<usize>> {
+    fn examine_next(&mut self, horizon: &mut Horizon) -> std::result::Result<Option<usize>, Halt> {
         let reader = Reader::new(&self.connection, None);
         let sql = "SELECT seq FROM local_survivors WHERE seq > ?1 ORDER BY seq LIMIT 1";
         let survivor = if self.examined < horizon.seq {
@@ -169,15 +181,16 @@ impl Compaction {
         }
         let raw = reader.remaining_records(seq - 1, seq, 1)?.pop();
         let raw = raw.ok_or_else(|| StoreError::Record { seq, why: "it is missing".to_owned() })?;
-        let record = decode(seq, &raw.body)?;
+        let mut record = decode(seq, &raw.body)?;
+        // A record from the far future had a wrong clock, and must not stop compaction until then.
+        if survivor.is_none() && record.time.abs_diff(self.limit.now) < self.limit.age_ms {
+            return Ok(None);
+        }
+        let judgement = self.rules.reduce(&reader, seq, &mut record)?;
         if survivor.is_none() {
-            // A record from the far future had a wrong clock, and must not stop compaction until then.
-            if record.time.abs_diff(self.limit.now) < self.limit.age_ms {
-                return Ok(None);
-            }
             horizon.advance(&raw.hash());
         }
-        match (self.compact(horizon, &raw, record)?, survivor) {
+        match (self.compact(horizon, &raw, record, judgement)?, survivor) {
             (true, None) => self.run("INSERT INTO local_survivors VALUES (?1)", seq)?,
             (false, Some(_)) => self.run("DELETE FROM local_survivors WHERE seq = ?1", seq)?,
             _ => {}
@@ -187,9 +200,14 @@ impl Compaction {
     }
 
     /// Removes a record or parts of it, and deflates what always stays. Returns true if a later round may remove more.
-    fn compact(&mut self, horizon: &mut Horizon, raw: &RawRecord, mut record: Record) -> Result<bool> {
+    fn compact(
+        &mut self,
+        horizon: &mut Horizon,
+        raw: &RawRecord,
+        mut record: Record,
+        (mut verdict, mut is_changed): (Verdict, bool),
+    ) -> Result<bool> {
         let (seq, reader) = (raw.seq, Reader::new(&self.connection, None));
-        let (mut verdict, mut is_changed) = self.rules.reduce(&reader, seq, &mut record)?;
         if verdict == Verdict::Spent && is_awaited(&reader, seq)? {
             verdict = Verdict::Needed;
         }

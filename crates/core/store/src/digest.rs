@@ -27,11 +27,6 @@ pub(crate) fn digest_of(connection: &Connection, progress: impl FnMut(Seq)) -> R
     Ok(digest)
 }
 
-/// Returns true if compaction has left exactly the records that are there.
-pub(crate) fn checksum_matches(connection: &Connection) -> Result<bool> {
-    Ok(Horizon::read(connection)?.seq == 0 || walk(connection, 0, drop)?.checksum == Digest::default())
-}
-
 /// Of the records after `after`, takes those up to the horizon out of its checksum, and adds the others to its digest.
 fn walk(connection: &Connection, after: Seq, mut progress: impl FnMut(Seq)) -> Result<Horizon> {
     let mut horizon = Horizon::read(connection)?;
@@ -40,7 +35,8 @@ fn walk(connection: &Connection, after: Seq, mut progress: impl FnMut(Seq)) -> R
     )?;
     let mut rows = statement.query([after])?;
     while let Some(row) = rows.next()? {
-        let (seq, body) = (row.get(0)?, row.get::<_, Body>(1)?.0);
+        let seq = row.get(0)?;
+        let body = row.get::<_, Body>(1)?.json(seq)?;
         let hash = row.get::<_, Option<Digest>>(2)?.unwrap_or_else(|| Sha256::digest(body).into());
         progress(seq);
         if seq <= horizon.seq {
@@ -58,12 +54,6 @@ pub(crate) fn stored_digest(connection: &Connection) -> Result<Digest> {
     stored
         .and_then(|text| decode_hex(&text))
         .map_or_else(|| Ok(walk(connection, Horizon::read(connection)?.seq, drop)?.digest), Ok)
-}
-
-/// Returns true if the log table matches its stored digest, or has none.
-pub(crate) fn digest_matches(connection: &Connection) -> Result<bool> {
-    let stored = Reader::new(connection, None).meta(DIGEST)?.and_then(|text| decode_hex(&text));
-    stored.map_or(Ok(true), |stored| Ok(digest_of(connection, drop)? == stored))
 }
 
 /// Returns a digest as hexadecimal text.

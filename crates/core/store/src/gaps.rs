@@ -8,11 +8,11 @@ use sha2::{Digest as _, Sha256};
 use crate::{Reader, Result, horizon::Horizon, index::retention::rewrite_record};
 
 /// A precondition that is never met.
-const NEVER: Seq = Seq::MAX >> 1;
+pub(crate) const NEVER: Seq = Seq::MAX >> 1;
 const BATCH: usize = 2_000;
 
 /// Returns what stands for a removed record where every number needs one: in an export, and in the log of a new cluster.
-fn blank(seq: Seq) -> (Seq, Record, Bytes) {
+pub(crate) fn blank(seq: Seq) -> (Seq, Record, Bytes) {
     let record = Record {
         v: RECORD_VERSION,
         id: RecordId(format!("gap{seq}")),

@@ -59,7 +59,7 @@ pub(crate) fn chain_hash(before: &Digest, seq: Seq, hash: &[u8]) -> Digest {
 }
 
 fn invalid(_: serde_json::Error) -> StoreError {
-    StoreError::Inconsistent("the state of compaction cannot be read".to_owned())
+    StoreError::Damaged("the state of compaction cannot be read".to_owned())
 }
 
 impl Reader<'_> {

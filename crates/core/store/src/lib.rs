@@ -11,6 +11,7 @@ mod body;
 mod cache;
 mod compaction;
 mod connection;
+mod damage;
 mod deadline;
 mod digest;
 mod gaps;
@@ -28,6 +29,7 @@ mod query_cache;
 mod reader;
 mod rebuild;
 mod schema;
+mod scrub;
 pub mod sql;
 mod table_set;
 mod transaction_filter;
@@ -89,6 +91,7 @@ pub use overlay::Overlay;
 pub use pool::Store;
 pub use reader::{FollowerBatch, Reader};
 pub use schema::layout::format_version;
+pub use scrub::{Scrub, ScrubCursor};
 pub use table_set::{Schema, TableSet, register_table_sets};
 pub use write::{Origin, Write};
 pub use writer::{Observer, Writer};
@@ -113,6 +116,9 @@ pub enum StoreError {
         /// The reason.
         why: String,
     },
+    /// The disk has lost or changed a part of the database.
+    #[error("{0}")]
+    Damaged(String),
     /// The log has a feature level that this program does not support.
     #[error("{}", alphorn_model::feature_level::too_high(*level))]
     Newer {

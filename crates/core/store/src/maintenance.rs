@@ -1,5 +1,10 @@
-//! Maintenance of the database: rebuild, check, backup and migration.
+//! Maintenance of the database: rebuild, check, repair, backup and migration.
 
+mod carving;
+mod check;
+mod fresh_copy;
+mod mend;
+mod replace;
 mod replay;
 mod snapshots;
 
@@ -9,30 +14,31 @@ use alphorn_model::{Record, Seq};
 use bytes::Bytes;
 use rusqlite::Connection;
 
-pub use self::replay::{RawRecord, append_at, digest_at};
+pub use self::check::{CheckReport, check_at};
+pub use self::fresh_copy::{LogEnd, VerifiedCopy, copy_verified, verify_log_at};
+pub use self::mend::{Loss, LostRecord, mend};
+pub use self::replace::{rebuild_at, remove_leftovers, replace_keeping, vacuum_at};
+pub use self::replay::{RawRecord, append_at, count_emptied_at, digest_at};
 pub use self::snapshots::{
     DatabaseProbe, discard, find_damage, find_damage_during, find_snapshot_problem, install_snapshot,
     probe_database, remove_unfinished, snapshot_digest,
 };
 pub use crate::digest::chain;
 use crate::{
-    Epoch, MediaRow, Reader, Result, StoreError,
-    apply::{pass_gap, replay},
+    Epoch, MediaRow, Reader, Result,
     connection::{open_for_maintenance, open_reader},
-    digest::{DIGEST, checksum_matches, digest_matches},
+    digest::DIGEST,
     gaps,
     horizon::Horizon,
     initial_load,
-    rebuild::{REBUILD_BATCH, rebuild},
-    schema,
 };
 
-/// Rebuilds the database at `path`. No server may be using it.
+/// Reads from the database at `path`, which a server may be using.
 ///
 /// # Errors
-/// If the database fails or a record cannot be read.
-pub fn rebuild_at(path: &Path, progress: impl FnMut(Seq, Seq)) -> Result<()> {
-    rebuild(&open_for_maintenance(path)?, progress)
+/// If the database fails.
+pub fn read_at<T>(path: &Path, read: impl FnOnce(&Reader<'_>) -> Result<T>) -> Result<T> {
+    read(&Reader::new(&open_reader(path)?, None))
 }
 
 /// Migrates the tables of the database at `path` if another version created them. No server may be using it.
@@ -177,129 +183,6 @@ pub fn media_at_hash(path: &Path, id: &str) -> Result<Option<MediaRow>> {
     Reader::new(&open_reader(path)?, None).media_row_even_if_hidden(id)
 }
 
-/// The result of a check.
-#[derive(Debug, Default)]
-pub struct CheckReport {
-    /// The number of records in the log.
-    pub records: u64,
-    /// Descriptions of all problems. Empty if the store is valid.
-    pub problems: Vec<String>,
-}
-
-/// Checks the database at `path`: its integrity according to SQLite, the log (complete, readable and in order), and all
-/// derived tables. They are compared with tables that are rebuilt in the temporary file `scratch`.
-///
-/// # Errors
-/// If the database cannot be opened, or for I/O errors.
-pub fn check_at(path: &Path, scratch: &Path, mut progress: impl FnMut(Seq, Seq)) -> Result<CheckReport> {
-    let connection = open_reader(path)?;
-    let mut report = CheckReport::default();
-    let mut statement = connection.prepare("PRAGMA integrity_check(20)")?;
-    for line in statement.query_map([], |row| row.get::<_, String>(0))? {
-        let line = line?;
-        if line != "ok" {
-            report.problems.push(format!("SQLite: {line}"));
-        }
-    }
-    drop(statement);
-    let all = Reader::new(&connection, None).applied()?;
-    let fresh = fresh_copy(&connection, scratch, &mut report, all, &mut progress)?;
-    compare(&connection, &fresh, &mut report)?;
-    drop(fresh);
-    remove_database(scratch)?;
-    if !checksum_matches(&connection)? {
-        report.problems.push("a record in the compacted part of the log is missing or damaged".to_owned());
-    } else if !digest_matches(&connection)? {
-        report.problems.push("the log differs from the cluster's log".to_owned());
-    }
-    Ok(report)
-}
-
-/// Rebuilds all tables in `scratch`, and checks the log.
-fn fresh_copy(
-    from: &Connection,
-    scratch: &Path,
-    report: &mut CheckReport,
-    all: Seq,
-    progress: &mut impl FnMut(Seq, Seq),
-) -> Result<Connection> {
-    remove_database(scratch)?;
-    let fresh = Connection::open(scratch)?;
-    fresh
-        .execute_batch("PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; PRAGMA cache_size = -64000;")?;
-    fresh.set_prepared_statement_cache_capacity(200);
-    schema::fix_query_plans(&fresh)?;
-    fresh.execute_batch(schema::PRIMARY)?;
-    schema::create_derived(&fresh)?;
-    let (mut done, horizon) = (0, Horizon::read(from)?.seq);
-    loop {
-        let batch = match Reader::new(from, None).records_after(done, REBUILD_BATCH) {
-            Ok(batch) => batch,
-            Err(StoreError::Record { seq, why }) => {
-                report.problems.push(format!("record {seq}: {why}"));
-                return Ok(fresh);
-            }
-            Err(error) => return Err(error),
-        };
-        let Some(last) = batch.last().map(|(seq, _)| *seq) else { break };
-        fresh.execute_batch("BEGIN")?;
-        for (seq, record) in &batch {
-            if *seq > done.max(horizon) + 1 {
-                report.problems.push(format!("the log has a gap: record {seq} follows record {done}"));
-            }
-            pass_gap(&fresh, done, seq - 1)?;
-            done = *seq;
-            // Events are read from the log while tables are derived.
-            let body =
-                serde_json::to_vec(record).map_err(|error| StoreError::Inconsistent(error.to_string()))?;
-            fresh.prepare_cached("INSERT INTO log VALUES (?1, ?2)")?.execute((seq, body))?;
-            replay(&fresh, *seq, record)?;
-        }
-        fresh.execute_batch("COMMIT")?;
-        done = last;
-        report.records = done;
-        progress(done, all);
-    }
-    Ok(fresh)
-}
-
-fn compare(stored: &Connection, fresh: &Connection, report: &mut CheckReport) -> Result<()> {
-    // Only the number of search tokens of each event is compared, because the layout of the index depends on the order
-    // of writes.
-    let further = [
-        ("rooms", "nid INTEGER PRIMARY KEY"),
-        ("(SELECT id, sz FROM search_docsize)", "id INTEGER PRIMARY KEY"),
-    ];
-    for (table, columns) in schema::all().flat_map(|schema| schema.tables).copied().chain(further) {
-        let order = columns.rfind("PRIMARY KEY (").map_or_else(
-            || columns.split_whitespace().next().unwrap_or("1").to_owned(),
-            |at| columns.get(at + 13..).unwrap_or("").trim_end_matches(')').to_owned(),
-        );
-        let sql = format!("SELECT * FROM {table} ORDER BY {order}");
-        let (mut left, mut right) = (stored.prepare(&sql)?, fresh.prepare(&sql)?);
-        let width = left.column_count();
-        let (mut left, mut right) = (left.query([])?, right.query([])?);
-        loop {
-            let equal = match (left.next()?, right.next()?) {
-                (None, None) => break,
-                (Some(a), Some(b)) => {
-                    let mut equal = true;
-                    for column in 0..width {
-                        equal &= a.get_ref(column)? == b.get_ref(column)?;
-                    }
-                    equal
-                }
-                _ => false,
-            };
-            if !equal {
-                report.problems.push(format!("table {table} does not match the log"));
-                break;
-            }
-        }
-    }
-    Ok(())
-}
-
 /// Copies a consistent snapshot of the database. A server can write to it at the same time.
 ///
 /// # Errors
@@ -329,26 +212,6 @@ pub fn backup(from: &Path, to: &Path) -> Result<()> {
     target.execute_batch("PRAGMA journal_mode = DELETE; PRAGMA wal_checkpoint;")?;
     drop(target);
     Ok(file.sync_all()?)
-}
-
-/// Replaces the database at `path` by a copy without unused space, in which SQLite can leave parts of deleted rows. No
-/// server may be using it.
-///
-/// # Errors
-/// If the database or the disk fails.
-pub fn vacuum_at(path: &Path) -> Result<()> {
-    use std::os::unix::fs::OpenOptionsExt as _;
-    let copy = path.with_extension("vacuum");
-    remove_database(&copy)?;
-    let file = std::fs::File::options().write(true).create_new(true).mode(0o600).open(&copy)?;
-    let connection = open_for_maintenance(path)?;
-    connection.execute("VACUUM INTO ?1", [copy.to_string_lossy()]).inspect_err(|_| discard(&copy))?;
-    // This fails if another connection is open, whose write-ahead log would be applied to the copy.
-    connection.execute_batch("PRAGMA journal_mode = DELETE")?;
-    drop(connection);
-    file.sync_all()?;
-    std::fs::rename(&copy, path)?;
-    Ok(std::fs::File::open(path.parent().unwrap_or(path))?.sync_all()?)
 }
 
 fn remove_database(path: &Path) -> Result<()> {

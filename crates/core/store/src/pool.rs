@@ -14,8 +14,10 @@ use crate::{
     Compaction, CompactionLimit, Observer, Reader, Result, StoreError, Writer,
     cache::Caches,
     connection::{Durability, execute_cached, open_reader, open_writer},
+    damage::check_table,
     deadline::Deadline,
     initial_load::{self, InitialLoad},
+    maintenance::{self, LogEnd},
     markers::Kind,
 };
 
@@ -111,12 +113,52 @@ impl Store {
     /// and during the initial load.
     ///
     /// # Errors
-    /// If the database fails.
+    /// If the database fails, or is known to be damaged.
     pub fn compaction(&self, limit: CompactionLimit) -> Result<Option<Compaction>> {
+        self.refuse_damage()?;
         if initial_load::is_unfinished(&self.0.path) {
             return Ok(None);
         }
         Compaction::begin(&self.0.path, Arc::clone(&self.0.caches.turn), limit)
+    }
+
+    /// Returns the first damage that was noticed since the store was opened.
+    #[must_use]
+    pub fn damage(&self) -> Option<&str> {
+        self.0.caches.damage.get()
+    }
+
+    /// Remembers an error if it shows damage of this database.
+    pub fn note_damage(&self, error: &StoreError) {
+        self.0.caches.damage.note_error(error);
+    }
+
+    /// Writes a [verified copy](maintenance::copy_verified), and remembers the damage that this reveals. Blocks the thread.
+    ///
+    /// # Errors
+    /// Damage of the log, or if one of the files fails.
+    pub fn copy_verified(&self, to: &Path, known: Option<LogEnd>) -> Result<LogEnd> {
+        let copy = maintenance::copy_verified(&self.0.path, to, known)
+            .inspect_err(|error| self.note_damage(error))?;
+
+        if let Some(difference) = copy.differences.into_iter().next() {
+            self.note_damage(&StoreError::Damaged(difference));
+        }
+        Ok(copy.end)
+    }
+
+    /// Verifies the structure and the indexes of a table, before something is deleted because it lacks a row. Blocks the thread.
+    ///
+    /// # Errors
+    /// If this or any other part of the database is damaged, or the database fails.
+    pub fn check_table(&self, table: &str) -> Result<()> {
+        check_table(&open_reader(&self.0.path)?, table).inspect_err(|error| self.note_damage(error))?;
+
+        self.refuse_damage()
+    }
+
+    fn refuse_damage(&self) -> Result<()> {
+        self.damage().map_or(Ok(()), |_| Err(StoreError::Damaged("the database is damaged".to_owned())))
     }
 
     /// Makes all commits so far survive a power failure, also if the store was not opened as durable. Blocks the thread.

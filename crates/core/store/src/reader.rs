@@ -107,7 +107,7 @@ impl<'a> Reader<'a> {
         params: impl Params,
         map: impl FnOnce(&Row<'_>) -> rusqlite::Result<T>,
     ) -> Result<Option<T>> {
-        Ok(self.statement(sql)?.query_row(params, map).optional()?)
+        self.statement(sql)?.query_row(params, map).optional().map_err(|error| self.failed(error.into()))
     }
 
     /// Returns all rows. The statement must limit their number.
@@ -117,7 +117,20 @@ impl<'a> Reader<'a> {
         params: impl Params,
         map: impl FnMut(&Row<'_>) -> rusqlite::Result<T>,
     ) -> Result<Vec<T>> {
-        Ok(self.statement(sql)?.query_map(params, map)?.collect::<rusqlite::Result<_>>()?)
+        let mut statement = self.statement(sql)?;
+        statement
+            .query_map(params, map)
+            .and_then(Iterator::collect)
+            .map_err(|error| self.failed(error.into()))
+    }
+
+    /// Passes an error on, and remembers it if it shows damage.
+    fn failed(&self, error: StoreError) -> StoreError {
+        if let Some(caches) = self.shared {
+            caches.damage.note_error(&error);
+        }
+
+        error
     }
 
     /// Returns true if no record of this snapshot after `seq` has changed the data of a marker. It can also return false
@@ -213,11 +226,19 @@ impl<'a> Reader<'a> {
         Ok(found)
     }
 
+    pub(crate) fn stored_body(&self, seq: Seq) -> Result<Option<Body>> {
+        self.one("SELECT body FROM log WHERE seq = ?1", [seq], |row| row.get(0))
+    }
+
+    /// Returns the verified JSON of a record.
+    pub(crate) fn json_of(&self, seq: Seq, body: &Body) -> Result<Vec<u8>> {
+        body.json(seq).map_err(|error| self.failed(error))
+    }
+
     fn load_record(&self, seq: Seq) -> Result<Option<Arc<Record>>> {
-        let body =
-            self.one("SELECT body FROM log WHERE seq = ?1", [seq], |row| Ok(row.get::<_, Body>(0)?.0))?;
-        let Some(body) = body else { return Ok(None) };
-        let record = Arc::new(decode(seq, &body)?);
+        let Some(body) = self.stored_body(seq)? else { return Ok(None) };
+        let body = self.json_of(seq, &body)?;
+        let record = Arc::new(decode(seq, &body).map_err(|error| self.failed(error))?);
         if let Some(cache) = self.shared {
             cache.records.put_read(seq, Arc::clone(&record), body.len(), self.removals);
         }
@@ -257,9 +278,13 @@ impl<'a> Reader<'a> {
         let rows = self.all(
             "SELECT seq, body FROM log WHERE seq > ?1 AND seq <= ?2 ORDER BY seq LIMIT ?3",
             (after, up_to, limit),
-            |row| Ok((row.get::<_, Seq>(0)?, row.get::<_, Body>(1)?.0)),
+            |row| Ok((row.get::<_, Seq>(0)?, row.get::<_, Body>(1)?)),
         )?;
-        rows.into_iter().map(|(seq, body)| Ok((seq, decode(seq, &body)?, body.into()))).collect()
+        let parse = |(seq, body): (Seq, Body)| {
+            let json = self.json_of(seq, &body)?;
+            Ok((seq, decode(seq, &json)?, json.into()))
+        };
+        rows.into_iter().map(parse).collect()
     }
 
     /// Returns at most `limit` accepted records after `after`, for followers of the log. Records that conflicted with

@@ -20,6 +20,7 @@ use self::log_table::{encode, recent, store_body};
 use crate::{
     Reader, Result, StoreError,
     apply::{derive, head, mark_rejected, precondition_holds},
+    body::BodyFormat,
     cache::Caches,
     connection::{execute_cached, truncate_wal},
     digest::{DIGEST, chain, encode_hex, stored_digest},
@@ -77,6 +78,7 @@ struct AppendedBatch {
 struct OpenTransaction {
     last: Seq,
     digest: Digest,
+    format: BodyFormat,
     records: Vec<(Seq, Arc<Record>, usize)>,
     bytes: usize,
 }
@@ -126,6 +128,7 @@ impl Writer {
         let mut batch = AppendedBatch { applied: self.applied, ..AppendedBatch::default() };
         let _turn = self.caches.turn.lock();
         execute_cached(&self.connection, "BEGIN IMMEDIATE")?;
+        let mut format = BodyFormat::of_log(&self.connection)?;
         for (index, record) in records.iter().enumerate() {
             at.set(index);
             if rejected.contains(&index) {
@@ -138,7 +141,8 @@ impl Writer {
             }
             let seq = batch.applied + 1;
             let body = encode(seq, record)?;
-            store_body(&self.connection, seq, &body)?;
+            format.follow(record);
+            store_body(&self.connection, seq, &format.body(seq, &body))?;
             self.caches.markers.begin_record(seq);
             derive(&self.connection, seq, record, Some(&self.caches.transactions))?;
             batch.applied = seq;
@@ -168,6 +172,7 @@ impl Writer {
         {
             return SinkError::Full;
         }
+        self.caches.damage.note_error(error);
         let why = error.to_string();
         tracing::error!(error = %why, "store write failed: stopping writes");
         self.broken = Some(why.clone());
@@ -250,7 +255,8 @@ impl Writer {
     fn begin(&self) -> Result<OpenTransaction> {
         execute_cached(&self.connection, "BEGIN IMMEDIATE")?;
         let digest = self.digest.map_or_else(|| stored_digest(&self.connection), Ok)?;
-        Ok(OpenTransaction { last: self.applied, digest, records: Vec::new(), bytes: 0 })
+        let format = BodyFormat::of_log(&self.connection)?;
+        Ok(OpenTransaction { last: self.applied, digest, format, records: Vec::new(), bytes: 0 })
     }
 
     /// Selects the bulk mode for many records at once, and the steady mode otherwise.
@@ -358,7 +364,10 @@ impl OpenTransaction {
         }
         let accepted = precondition_holds(connection, seq, record)?;
         self.last = seq;
-        store_body(connection, seq, body)?;
+        if accepted {
+            self.format.follow(record);
+        }
+        store_body(connection, seq, &self.format.body(seq, body))?;
         self.digest = chain(&self.digest, seq, body);
         if accepted {
             derive(connection, seq, record, Some(&caches.transactions))?;

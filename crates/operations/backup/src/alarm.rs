@@ -18,6 +18,8 @@ pub enum Alarm {
     RehearsalOverdue,
     /// The bucket claims Object Lock, but a locked object could be deleted.
     LockBroken,
+    /// The target has lost a part of the backup, and no rehearsal has succeeded since.
+    ObjectsMissing,
 }
 
 impl Alarm {
@@ -30,6 +32,7 @@ impl Alarm {
             Self::RehearsalFailed => texts.rehearsal_failed,
             Self::RehearsalOverdue => texts.rehearsal_overdue,
             Self::LockBroken => texts.lock_broken,
+            Self::ObjectsMissing => texts.objects_missing,
         }
     }
 }
@@ -37,4 +40,12 @@ impl Alarm {
 /// Says where the details are.
 pub(crate) const fn hint(language: Language) -> &'static str {
     Texts::of(language).hint
+}
+
+/// Announces changes of the plan, which are given as options of the command.
+pub(crate) fn plan_change(language: Language, options: &[String], has_new_keys: bool) -> String {
+    let texts = Texts::of(language);
+    let keys = if has_new_keys { texts.keys_changed } else { "" };
+
+    format!("{}\n{}\n{keys}", texts.plan_changed, options.join("\n")).trim_end().to_owned()
 }

@@ -37,6 +37,9 @@ const BATCH_BYTES: usize = 32 << 20;
 /// The seconds before a download is repeated. A short outage must not discard hours of work.
 const RETRY_PAUSES: [u64; 6] = [1, 4, 15, 40, 60, 60];
 
+/// The most records that are examined for removed content.
+const REWRITTEN_MAX: usize = 100_000;
+
 /// How much the clocks of nodes may differ before a restore warns.
 const CLOCK_SKEW_MS_MAX: TimestampMs = 60_000;
 
@@ -52,6 +55,10 @@ pub struct Archive {
     /// Later times were written while the server's clock was wrong.
     horizon_ms: TimestampMs,
     segments: OnceCell<Vec<SegmentName>>,
+    /// Whether a restore ends before a damaged segment, instead of failing.
+    pub(crate) stops_at_damage: bool,
+    /// Whether a download is repeated for minutes.
+    pub(crate) is_patient: bool,
 }
 
 /// A time of which every second can be restored.
@@ -79,6 +86,9 @@ pub struct RestoredLog {
     pub identity: IdentityFiles,
     /// Why later snapshots could not be used, or the result may be older than expected.
     pub warnings: Vec<String>,
+    /// The number of messages whose content a later deletion had removed before they reached the backup.
+    pub emptied: u64,
+    is_verified: bool,
 }
 
 impl RestoredLog {
@@ -113,7 +123,14 @@ impl Archive {
     /// Prepares to read from a target.
     #[must_use]
     pub fn new(target: Target, key: KeyFile, now_ms: TimestampMs) -> Self {
-        Self { target, key: Arc::new(key), horizon_ms: now_ms + CLOCK_ERROR_MS, segments: OnceCell::new() }
+        Self {
+            target,
+            key: Arc::new(key),
+            horizon_ms: now_ms + CLOCK_ERROR_MS,
+            segments: OnceCell::new(),
+            stops_at_damage: false,
+            is_patient: true,
+        }
     }
 
     /// The key.
@@ -125,7 +142,7 @@ impl Archive {
     pub(crate) async fn read(&self, name: String) -> Result<Vec<u8>> {
         let mut found = self.target.get(&name).await;
         for seconds in RETRY_PAUSES {
-            if found.is_err() {
+            if found.is_err() && self.is_patient {
                 tokio::time::sleep(Duration::from_secs(seconds)).await;
                 found = self.target.get(&name).await;
             }
@@ -200,7 +217,7 @@ impl Archive {
     }
 
     /// Creates the database as it was at a time, or at the end of the backup. If a snapshot is damaged, an earlier one
-    /// is used with more segments.
+    /// is used with more segments, or else an earlier chain.
     ///
     /// # Errors
     /// If the backup does not cover that time, or anything that is needed is missing, damaged or forged.
@@ -211,40 +228,68 @@ impl Archive {
         is_quiet: bool,
     ) -> Result<RestoredLog> {
         let all = self.snapshots().await?;
-        let mut candidates =
-            all.iter().rev().filter(|snapshot| at_ms.is_none_or(|at| snapshot.at_ms <= at)).peekable();
-        let Some(chain) = candidates.peek().map(|newest| newest.chain.clone()) else {
-            let first = format_time(all.first().map_or(0, |first| first.at_ms).saturating_add(999));
-            return Err(BackupError::Impossible(format!("the backup begins at {first}")));
-        };
-        let mut candidates = candidates.filter(|snapshot| snapshot.chain == chain).peekable();
-        let mut warnings = Vec::new();
-        while let Some(snapshot) = candidates.next() {
-            maintenance::discard(database);
-            let mut file = File::options().write(true).create_new(true).mode(0o600).open(database)?;
-            let (mut progress, mut done) = (Progress::awaited("restoring the snapshot", is_quiet), 0);
-            let write = |part: &[u8], parts| {
-                done += 1;
-                progress.show(done, parts);
-                Ok(file.write_all(part)?)
+        let mut failures: Vec<BackupError> = Vec::new();
+
+        for snapshot in all.iter().rev().filter(|snapshot| at_ms.is_none_or(|at| snapshot.at_ms <= at)) {
+            let log = match self.restore_snapshot(snapshot, database, is_quiet).await {
+                Err(error @ (BackupError::Missing(_) | BackupError::Invalid { .. })) => {
+                    failures.push(error);
+                    continue;
+                }
+                log => log?,
             };
-            match self.read_snapshot(snapshot, write).await {
-                Ok(log) => {
-                    file.sync_all()?;
-                    drop((file, progress));
-                    return self
-                        .replay(snapshot, RestoredLog { warnings, ..log }, at_ms, database, is_quiet)
-                        .await;
+
+            let warnings =
+                failures.iter().map(|failure| format!("an earlier snapshot was used, because {failure}"));
+            let log = RestoredLog { warnings: warnings.collect(), ..log };
+            match self.replay(snapshot, log, at_ms, database, is_quiet).await {
+                Err(error @ BackupError::Discontinuity(_)) => failures.push(error),
+                Err(BackupError::Store(error)) if error.is_damage() => {
+                    failures.push(BackupError::invalid(&snapshot.manifest(), error));
                 }
-                Err(error @ (BackupError::Missing(_) | BackupError::Invalid { .. }))
-                    if candidates.peek().is_some() =>
-                {
-                    warnings.push(error.to_string());
-                }
-                Err(error) => return Err(error),
+                // An earlier chain ends before that time.
+                Err(BackupError::Impossible(_)) if !failures.is_empty() => break,
+                restored => return restored,
             }
         }
-        Err(BackupError::Missing("a snapshot".to_owned()))
+
+        Err(failures.into_iter().next().unwrap_or_else(|| {
+            let first = format_time(all.first().map_or(0, |first| first.at_ms).saturating_add(999));
+            BackupError::Impossible(format!("the backup begins at {first}"))
+        }))
+    }
+
+    async fn restore_snapshot(
+        &self,
+        snapshot: &SnapshotName,
+        database: &Path,
+        is_quiet: bool,
+    ) -> Result<RestoredLog> {
+        maintenance::discard(database);
+        let mut file = File::options().write(true).create_new(true).mode(0o600).open(database)?;
+
+        let (mut progress, mut done) = (Progress::awaited("restoring the snapshot", is_quiet), 0);
+        let write = |part: &[u8], parts| {
+            done += 1;
+            progress.show(done, parts);
+            Ok(file.write_all(part)?)
+        };
+        let log = self.read_snapshot(snapshot, write).await?;
+        file.sync_all()?;
+        drop((file, progress));
+
+        // It can have any damage that the server's database had.
+        if !log.is_verified {
+            let mut progress = Progress::awaited("verifying the snapshot of an earlier release", is_quiet);
+            maintenance::rebuild_at(database, |done, all| progress.show(done, all)).map_err(|error| {
+                match error.is_damage() {
+                    true => BackupError::invalid(&snapshot.manifest(), error),
+                    false => error.into(),
+                }
+            })?;
+        }
+
+        Ok(log)
     }
 
     pub(crate) async fn read_snapshot(
@@ -252,7 +297,7 @@ impl Archive {
         name: &SnapshotName,
         mut sink: impl FnMut(&[u8], u64) -> Result<()>,
     ) -> Result<RestoredLog> {
-        let Manifest { records, digest, parts, identity } =
+        let Manifest { records, digest, parts, identity, is_verified } =
             serde_json::from_slice(&self.read(name.manifest()).await?)?;
         let mut contents =
             stream::iter(0..parts).map(|number| self.read(name.part(number))).buffered(DOWNLOADS_AT_ONCE);
@@ -266,6 +311,8 @@ impl Archive {
             at_ms: name.at_ms,
             identity,
             warnings: Vec::new(),
+            emptied: 0,
+            is_verified,
         })
     }
 
@@ -283,8 +330,11 @@ impl Archive {
             segments.iter().filter(|one| at_ms.is_none_or(|at| one.at_ms <= at)).map(|one| one.last).max();
         let (first, last) = (log.records, last.unwrap_or(0).max(log.records));
         let mut progress = Progress::awaited("applying later records", is_quiet);
-        let (mut batch, mut bytes) = (Vec::new(), 0);
+        let (mut batch, mut bytes, mut rewritten) = (Vec::new(), 0, Vec::new());
         let append = |record: RawRecord| {
+            if record.original_hash.is_some() && rewritten.len() < REWRITTEN_MAX {
+                rewritten.push(record.seq);
+            }
             bytes += record.body.len();
             let done = record.seq - first;
             batch.push(record);
@@ -295,8 +345,16 @@ impl Archive {
             }
             Ok(())
         };
-        self.read_segments(snapshot, &mut log, at_ms, append).await?;
+        match self.read_segments(snapshot, &mut log, at_ms, append).await {
+            Err(error @ (BackupError::Missing(_) | BackupError::Invalid { .. })) if self.stops_at_damage => {
+                log.warnings.push(error.to_string());
+            }
+            read => read?,
+        }
         maintenance::append_at(database, &batch)?;
+        if at_ms.is_some() {
+            log.emptied = maintenance::count_emptied_at(database, &rewritten)?;
+        }
         progress.show(1, 1);
         let is_later = |one: &SegmentName| one.chain != log.chain && one.at_ms > log.at_ms;
         if at_ms.is_none() && self.all_segments().await?.iter().any(is_later) {
@@ -330,7 +388,8 @@ impl Archive {
         while log.at_ms < until_ms
             && let Some((content, name)) = segments.next().await
         {
-            let complete = format!("the backup is intact up to {}", format_time(log.at_ms));
+            let complete =
+                format!("the backup is intact up to {0}, which `--at {0}` restores", format_time(log.at_ms));
             if name.after > log.records {
                 let (first, last) = (log.records + 1, name.after);
                 return Err(BackupError::Missing(format!("the records {first} to {last}; {complete}")));
@@ -425,7 +484,7 @@ impl RestoredLog {
             sink(record)?;
         }
         if name.last > self.records || (name.last == self.records && header.digest != self.digest) {
-            return Err(BackupError::invalid(&name.path(), "it does not continue the records before it"));
+            return Err(BackupError::Discontinuity(name.path()));
         }
         self.at_ms = self.at_ms.max(name.at_ms);
         Ok(true)

@@ -3,7 +3,9 @@
 pub(crate) mod continuous;
 pub(crate) mod copy;
 mod holds;
+mod repair;
 mod restore;
+mod skipped_erasures;
 mod source;
 mod words;
 
@@ -16,6 +18,7 @@ use alphorn_model::TimestampMs;
 use alphorn_privacy::cli::replay;
 use clap::{Args, Subcommand, value_parser};
 use continuous::restore::restore_at;
+pub use repair::repair;
 use source::Source;
 
 /// `alphorn backup`
@@ -75,6 +78,17 @@ pub enum BackupCommand {
         #[arg(long, value_name = "DIR", default_value = "/var/tmp")]
         work_dir: PathBuf,
     },
+    /// Verify all uploaded files, and fetch the missing and damaged ones from the backup; the server must be running.
+    ///
+    /// The server keeps the key until it is done, and continues if this command is interrupted.
+    Fetch {
+        /// The recovery sheet or key. A server that rehearses restores itself has a key of its own.
+        #[arg(long, value_name = "FILE")]
+        key: Option<PathBuf>,
+        /// The directory or bucket of the backups, if they have moved.
+        #[arg(long, value_name = "TARGET")]
+        from: Option<String>,
+    },
     /// After a restore: unmute the server, and continue the backups with the same target and keys.
     Resume,
     /// Let a restored server send notifications and connect to other systems.
@@ -104,7 +118,7 @@ pub struct PlanOptions {
     /// Seconds between two segments; 5 at first.
     #[arg(long, value_name = "SECONDS", value_parser = value_parser!(u16).range(1..=10))]
     pub(crate) interval_seconds: Option<u16>,
-    /// Start again with a snapshot, after the backup was damaged.
+    /// Start again with a snapshot, after objects on the target were damaged.
     #[arg(long)]
     pub(crate) new_chain: bool,
 }
@@ -138,6 +152,12 @@ pub struct RestoreOptions {
     /// Repeat these erasures, from `alphorn person erasures --json`. Continuous backups have such a list themselves.
     #[arg(long, value_name = "FILE")]
     pub(crate) erasures: Option<PathBuf>,
+    /// Do not repeat the erasure of this person, because it was a mistake or an attack; can be repeated. The audit log records it.
+    #[arg(long, value_name = "USER")]
+    pub(crate) skip_erasure: Vec<String>,
+    /// Restore all uploaded files now. Otherwise the server fetches them after its start, and keeps the key until then.
+    #[arg(long)]
+    pub(crate) with_files: bool,
     /// Keep the server mute until `alphorn backup unmute`, as with --at, or if it has a plan of backups.
     #[arg(long)]
     pub(crate) mute: bool,
@@ -167,9 +187,12 @@ pub fn backup(config: &Config, output: Output, options: &BackupOptions) -> anyho
 pub fn restore(config: &Config, output: Output, options: &RestoreOptions) -> anyhow::Result<()> {
     let erasures = replay::read_list(options.erasures.as_deref())?;
     match Source::recognise(options)? {
-        Source::Copy(dir) => restore::restore(config, output, dir, options.mute, erasures),
-        Source::Continuous(access) => {
-            restore_at(config, output, &access, options.at.and_then(|at| at.0), erasures)
+        Source::Copy(_) if !options.skip_erasure.is_empty() => {
+            anyhow::bail!(
+                "a single copy repeats only the erasures of --erasures: remove the person from that file"
+            )
         }
+        Source::Copy(dir) => restore::restore(config, output, dir, options.mute, erasures),
+        Source::Continuous(access) => restore_at(config, output, &access, options, erasures),
     }
 }

@@ -1,27 +1,21 @@
 //! Continuous backups, and whether the server is still mute after a restore.
 
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::{path::Path, sync::mpsc, thread, time::Duration};
-
 use alphorn_config::Config;
 use alphorn_config::time::format_time;
 use alphorn_host::doctor::Announcement;
 use alphorn_host::doctor::{Finding, machine};
 use alphorn_model::alert::Language;
 
-use crate::Alarm;
-use crate::cli::continuous::request;
-use crate::start::BackupRequest;
-use crate::target::{MARKER, Target};
+use crate::cli::continuous::inspected;
+use crate::inspection::Depth;
+use crate::{Alarm, Status, Target};
 
 const CHECK: &str = "backup";
-/// A network share whose server is down can block indefinitely.
-const SHARE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Returns the findings of `alphorn doctor`.
 pub fn check(config: &Config) -> Vec<Finding> {
     // Only the running server knows of continuous backups.
-    let Ok(status) = request(config, &BackupRequest::Status) else { return Vec::new() };
+    let Ok(status) = inspected(config, Depth::Quick) else { return Vec::new() };
     if let Some(at) = status.muted_restore_ms {
         let found = format!("the server was restored to {}, and notifies nobody", format_time(at));
         return vec![Finding::problem(
@@ -40,6 +34,9 @@ pub fn check(config: &Config) -> Vec<Finding> {
                 "check alphorn-rehearsal.timer on the rehearsal machine, or the log of a server that rehearses itself"
             }
             Alarm::LockBroken => "use an S3 server that enforces Object Lock in compliance mode",
+            Alarm::ObjectsMissing => {
+                "find out what deleted them; the server writes a new backup, which has to be rehearsed"
+            }
         };
         findings.push(
             Finding::problem(CHECK, alarm.title(Language::En), remedy)
@@ -52,35 +49,19 @@ pub fn check(config: &Config) -> Vec<Finding> {
         findings.push(finding.announced(Announcement::Nobody));
     }
     // Another node may be writing the backups, and this one must be able to take over.
-    if status.errors.is_empty() && !Target::is_bucket(&plan.target) && !is_mounted(&plan.target) {
-        findings.push(Finding::problem(
-            CHECK,
-            format!("this machine cannot reach the backups in {}", plan.target),
-            "mount the same share there on every machine, and restart the server",
-        ));
-    }
+    findings.extend(unreachable(&status).filter(|_| status.errors.is_empty()));
     if findings.is_empty() {
-        let restore_ms =
-            status.rehearsals.iter().filter(|it| it.problem.is_none()).find_map(|it| it.restore_ms);
-        let duration = restore_ms
-            .map(|ms| format!("; restoring the database took {} s", ms.div_ceil(1_000)))
-            .unwrap_or_default();
-        findings.push(match status.last_success_at_ms {
-            Some(at) => Finding::good(
-                CHECK,
-                format!("continuous, to {}; rehearsed at {}{duration}", plan.target, format_time(at)),
-            ),
-            None if config.data_dir.join(crate::own_rehearsal::KEY_FILE).exists() => Finding::warning(
-                CHECK,
-                "no restore was rehearsed yet",
-                "wait: the server rehearses when the first backup is complete",
-            ),
-            None => Finding::warning(
-                CHECK,
-                "no restore was rehearsed yet",
-                "run `alphorn backup rehearse` on another machine",
-            ),
-        });
+        findings.push(rehearsal(config, &status, &plan.target));
+    }
+    if !plan.object_lock {
+        let found = "anybody who controls this server can delete the backups, as ransomware does";
+        let remedy =
+            "use a bucket with Object Lock, or accept this gap if the target's own machine keeps snapshots";
+        findings.push(
+            Finding::warning(CHECK, found, remedy)
+                .about("deletable")
+                .with_runbook("backups.md#against-ransomware"),
+        );
     }
     if plan.same_disk {
         let remedy = "move it to another machine: `alphorn backup plan --to DIR`";
@@ -93,18 +74,45 @@ pub fn check(config: &Config) -> Vec<Finding> {
     findings
 }
 
-/// A folder that only the server's user may read counts as mounted.
-fn is_mounted(folder: &str) -> bool {
-    // A share that hangs keeps one thread, however often it is checked.
-    static IS_WAITING: AtomicBool = AtomicBool::new(false);
-    if IS_WAITING.swap(true, Ordering::Relaxed) {
-        return false;
-    }
-    let (marker, (sender, receiver)) = (Path::new(folder).join(MARKER), mpsc::channel());
-    thread::spawn(move || {
-        let exists = marker.try_exists().unwrap_or(true);
-        IS_WAITING.store(false, Ordering::Relaxed);
-        sender.send(exists)
-    });
-    receiver.recv_timeout(SHARE_TIMEOUT).unwrap_or(false)
+/// Returns a problem if the target lacks a part of the backup now, or cannot be reached.
+pub fn check_target(config: &Config) -> Option<Finding> {
+    let status = inspected(config, Depth::Quick).ok()?;
+    let remedy = "wait for `alphorn backup status --wait`, and rehearse";
+    let missing = Finding::problem(CHECK, Alarm::ObjectsMissing.title(Language::En), remedy);
+
+    status.alarms.contains(&Alarm::ObjectsMissing).then_some(missing).or_else(|| unreachable(&status))
+}
+
+fn unreachable(status: &Status) -> Option<Finding> {
+    let (why, plan) = status.unreachable.as_ref().zip(status.plan.as_ref())?;
+    let found = format!("this machine cannot reach the backups in {}: {why}", plan.target);
+    let remedy = match Target::is_bucket(&plan.target) {
+        true => "check the S3 server, and the way to it",
+        false => "mount the same share there on every machine, and restart the server",
+    };
+
+    Some(Finding::problem(CHECK, found, remedy))
+}
+
+fn rehearsal(config: &Config, status: &Status, target: &str) -> Finding {
+    let Some(at) = status.last_success_at_ms.filter(|_| !status.last_success_outdated) else {
+        let found = match status.last_success_outdated {
+            true => "no restore was rehearsed since the backup began anew",
+            false => "no restore was rehearsed yet",
+        };
+        let remedy = match config.data_dir.join(crate::own_rehearsal::KEY_FILE).exists()
+            && !status.last_success_outdated
+        {
+            true => "wait: the server rehearses when the first backup is complete",
+            false => "run `alphorn backup rehearse` on another machine, unless the server rehearses itself",
+        };
+        return Finding::warning(CHECK, found, remedy);
+    };
+
+    let restore_ms = status.rehearsals.iter().filter(|it| it.problem.is_none()).find_map(|it| it.restore_ms);
+    let duration = restore_ms.map(|ms| format!("; restoring the database took {} s", ms.div_ceil(1_000)));
+    Finding::good(
+        CHECK,
+        format!("continuous, to {target}; rehearsed at {}{}", format_time(at), duration.unwrap_or_default()),
+    )
 }

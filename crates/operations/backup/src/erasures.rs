@@ -16,11 +16,12 @@ pub(crate) fn object_name(chain: &str, up_to: Position, at_ms: TimestampMs) -> S
 }
 
 impl Archive {
-    /// Returns the erasures that the target knows of, and warnings about those that cannot be read.
+    /// Returns the erasures that the target knows of, each with the time when it learnt that, and warnings about those that
+    /// cannot be read.
     ///
     /// # Errors
     /// If the target fails.
-    pub async fn erasures(&self) -> Result<(Vec<KnownErasure>, Vec<String>)> {
+    pub async fn erasures(&self) -> Result<(Vec<(KnownErasure, TimestampMs)>, Vec<String>)> {
         let (own, others): (Vec<_>, Vec<_>) = self
             .target
             .list(ERASURES)
@@ -28,16 +29,17 @@ impl Archive {
             .into_iter()
             .partition(|name| name.starts_with(&self.key.signer.short()));
         let (mut erasures, mut warnings) = (Vec::new(), Vec::new());
+        let time = |name: &String| name.strip_suffix(".age")?.rsplit('-').next()?.parse::<TimestampMs>().ok();
         for name in &own {
             // A damaged list must not prevent a restore.
             let content = self.read(format!("{ERASURES}/{name}")).await;
             match content.and_then(|content| Ok(serde_json::from_slice::<Vec<KnownErasure>>(&content)?)) {
-                Ok(found) => erasures.extend(found),
+                Ok(found) => erasures
+                    .extend(found.into_iter().map(|one| (one, time(name).unwrap_or(TimestampMs::MAX)))),
                 Err(error) => warnings.push(format!("some erasures were not repeated: {error}")),
             }
         }
         // Each new chain starts with the whole list, so only later objects of other keys can have more.
-        let time = |name: &String| name.strip_suffix(".age")?.rsplit('-').next()?.parse::<TimestampMs>().ok();
         if others.iter().filter_map(time).max() > own.iter().filter_map(time).max() {
             warnings.push(
                 "this key cannot open the latest list of erasures: erase those people again".to_owned(),

@@ -21,6 +21,9 @@ pub enum BackupError {
         /// The reason.
         why: String,
     },
+    /// A segment is intact, but does not fit the snapshot.
+    #[error("{0} of the backup does not continue the records before it")]
+    Discontinuity(String),
     /// What was requested cannot be done.
     #[error("{0}")]
     Impossible(String),

@@ -7,7 +7,11 @@ mod prune;
 mod results;
 mod snapshots;
 
-use std::{collections::HashSet, sync::Arc, time::Duration};
+use std::{
+    collections::HashSet,
+    sync::{Arc, OnceLock},
+    time::Duration,
+};
 
 use alphorn_engine::Engine;
 use alphorn_model::{TimestampMs, secret};
@@ -20,6 +24,8 @@ use parking_lot::Mutex;
 
 use crate::{
     error::{BackupError, Result, blocking},
+    history,
+    inspection::Depth,
     keys::public_key,
     names::PROBES,
     plan::Plan,
@@ -32,6 +38,9 @@ use crate::{
 
 /// The longest pause after failures of a task that costs much.
 const LONG_PAUSE: Duration = Duration::from_secs(600);
+
+/// The pause between two thorough looks at the target.
+const INSPECTION_PAUSE: Duration = Duration::from_secs(3_600);
 
 /// When a task continues.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -58,6 +67,8 @@ pub(crate) struct Follower {
     saved: tokio::sync::Mutex<State>,
     /// The names of results that are invalid, and perhaps cannot be deleted.
     rejected_results: Mutex<HashSet<String>>,
+    /// Why no snapshot can be made until the database is repaired.
+    log_damage: OnceLock<String>,
 }
 
 impl Follower {
@@ -71,6 +82,8 @@ impl Follower {
         // `alphorn store compact` does not wait for the backup. Another chain then begins with a snapshot.
         let (horizon, _) = engine.read(|reader| Ok(reader.compacted()?)).await?;
         let saved = saved.filter(|state| state.log.is_none_or(|log| log.seq >= horizon));
+        let broken = engine.read(|reader| Ok(history::broken_chain(reader)?)).await?;
+        let saved = saved.filter(|state| broken.is_none_or(|broken| broken.chain != state.chain));
         let state = saved.clone().unwrap_or_else(|| State {
             plan: plan.id.clone(),
             epoch,
@@ -80,7 +93,17 @@ impl Follower {
         });
         let (sealer, saved) = (Arc::new(Sealer { recipients, key }), saved.unwrap_or_default().into());
         let (state, rejected_results) = (Mutex::new(state), Mutex::default());
-        Ok(Self { backups, plan, target, sealer, key_id, state, saved, rejected_results })
+        Ok(Self {
+            backups,
+            plan,
+            target,
+            sealer,
+            key_id,
+            state,
+            saved,
+            rejected_results,
+            log_damage: OnceLock::new(),
+        })
     }
 
     /// Runs until the future is dropped.
@@ -88,7 +111,7 @@ impl Follower {
         let interval = self.plan.interval();
         // Requests to buckets cost money.
         let poll = if Target::is_bucket(&self.plan.target) { interval * 12 } else { interval };
-        let tasks: [(&str, Duration, Duration, Step); 8] = [
+        let tasks: [(&str, Duration, Duration, Step); 9] = [
             ("log", interval, interval, |this| this.write_segment().boxed()),
             ("files", interval, interval, |this| this.write_new_files().boxed()),
             ("snapshot", interval, LONG_PAUSE, |this| this.write_snapshot().boxed()),
@@ -96,6 +119,7 @@ impl Follower {
             ("lost files", interval, interval * 12, |this| this.write_lost_files().boxed()),
             ("prune", interval, LONG_PAUSE, |this| this.prune().boxed()),
             ("probe", interval, LONG_PAUSE, |this| this.probe_lock().boxed()),
+            ("inspection", INSPECTION_PAUSE, INSPECTION_PAUSE, |this| this.inspect().boxed()),
             ("results", poll, poll, |this| this.read_results().boxed()),
         ];
         let mut running = Vec::new();
@@ -179,6 +203,14 @@ impl Follower {
     async fn seal(&self, name: &str, content: Vec<u8>, compression: Compression) -> Result<bytes::Bytes> {
         let (sealer, name) = (Arc::clone(&self.sealer), name.to_owned());
         Ok(blocking(move || sealer.seal(&name, &content, compression)).await?.into())
+    }
+
+    /// The other tasks report a target that is away.
+    async fn inspect(&self) -> Result<Next> {
+        if let Err(error) = self.backups.inspect(Depth::Thorough).await {
+            tracing::debug!(%error, "could not inspect the target of backups");
+        }
+        Ok(Next::Later)
     }
 
     /// A setting proves nothing, so a locked object is attacked every day.

@@ -7,12 +7,19 @@ use alphorn_model::{
 };
 use alphorn_store::{AuditEntry, AuditFilter, Reader, StoreError};
 
+use crate::report::Report;
+
+/// The most changes of the plan that are examined.
+const PLANS_MAX: usize = 100;
+
 /// The name of the plan among the server's settings.
 pub(crate) const PLAN_SETTING: &str = "backup_plan";
 
 pub(crate) const PLAN: &str = "backup.plan";
 pub(crate) const REHEARSAL_PASSED: &str = "backup.rehearsal";
 pub(crate) const REHEARSAL_FAILED: &str = "backup.rehearsal_failed";
+pub(crate) const OBJECTS_MISSING: &str = "backup.objects_missing";
+pub(crate) const ERASURE_SKIPPED: &str = "backup.erasure_skipped";
 pub(crate) const RESTORE: &str = "backup.restore";
 pub(crate) const UNMUTE: &str = "backup.unmute";
 
@@ -37,14 +44,52 @@ pub(crate) fn last_rehearsal_at(
     Ok(latest(reader, action, 1)?.first().and_then(|entry| detail(entry, "finished_at_ms")))
 }
 
-/// Returns true if the server makes continuous backups, and no rehearsal has succeeded within 48 hours.
+/// Returns true if the server makes continuous backups, and no rehearsal of the present backup has succeeded within 48 hours.
 ///
 /// # Errors
 /// If the store fails.
 pub fn lacks_recent_rehearsal(reader: &Reader<'_>, now: TimestampMs) -> Result<bool, StoreError> {
     let passed_at = last_rehearsal_at(reader, REHEARSAL_PASSED)?;
     let is_recent = passed_at.is_some_and(|at| now.saturating_sub(at) <= REHEARSAL_AGE_MS_MAX);
-    Ok(!is_recent && has_plan(reader)?)
+    Ok((!is_recent || is_proof_outdated(reader)?) && has_plan(reader)?)
+}
+
+/// Returns the result of the last successful rehearsal.
+pub(crate) fn last_proof(reader: &Reader<'_>) -> Result<Option<Report>, StoreError> {
+    let entry = latest(reader, REHEARSAL_PASSED, 1)?.pop();
+    Ok(entry.and_then(|entry| serde_json::from_value(entry.action.details.into()).ok()))
+}
+
+/// Returns true if the last successful rehearsal says nothing about the present backup, because that has begun anew since.
+pub(crate) fn is_proof_outdated(reader: &Reader<'_>) -> Result<bool, StoreError> {
+    let Some(proof) = latest(reader, REHEARSAL_PASSED, 1)?.pop() else { return Ok(false) };
+    let begins_anew = |plan: &AuditEntry| {
+        plan.entry > proof.entry && plan.action.details.get("new_chain").is_some_and(|is| is == true)
+    };
+
+    Ok(latest(reader, PLAN, PLANS_MAX)?.iter().any(begins_anew) || are_objects_missing(reader)?)
+}
+
+/// Returns true if the target has lost something since the last successful rehearsal.
+pub(crate) fn are_objects_missing(reader: &Reader<'_>) -> Result<bool, StoreError> {
+    is_later(reader, OBJECTS_MISSING, REHEARSAL_PASSED)
+}
+
+/// A chain of which the target has lost a part.
+#[derive(PartialEq, Eq)]
+pub(crate) struct BrokenChain {
+    pub(crate) chain: String,
+    pub(crate) noticed_at_ms: TimestampMs,
+}
+
+/// Returns the last chain that was found broken.
+pub(crate) fn broken_chain(reader: &Reader<'_>) -> Result<Option<BrokenChain>, StoreError> {
+    Ok(latest(reader, OBJECTS_MISSING, 1)?.pop().and_then(|entry| {
+        Some(BrokenChain {
+            chain: entry.action.details.get("chain")?.as_str()?.to_owned(),
+            noticed_at_ms: entry.time,
+        })
+    }))
 }
 
 /// Returns true if the server makes continuous backups, and their last rehearsal has succeeded, within 48 hours.

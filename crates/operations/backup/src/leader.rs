@@ -56,11 +56,14 @@ impl Backups {
                 continue;
             };
             let epoch = self.engine.epochs().current();
+            let broken_chain = async || self.engine.read(|reader| Ok(history::broken_chain(reader)?)).await;
+            let broken = broken_chain().await.unwrap_or_default();
             let changed = async {
                 loop {
                     wait(&mut changes, plan.as_ref().map(|_| Duration::from_secs(60))).await;
                     if self.plan_unless_paused().await.is_ok_and(|now| now != plan)
                         || self.engine.epochs().current() != epoch
+                        || broken_chain().await.is_ok_and(|now| now != broken)
                     {
                         return;
                     }
@@ -113,7 +116,7 @@ impl Backups {
         .await;
     }
 
-    async fn plan_unless_paused(&self) -> Result<Option<Plan>> {
+    pub(crate) async fn plan_unless_paused(&self) -> Result<Option<Plan>> {
         let read = self
             .engine
             .read(|reader| Ok(if history::is_paused(reader)? { None } else { Plan::read(reader)? }));

@@ -21,12 +21,15 @@ use crate::{
 pub(crate) const KEY_FILE: &str = "rehearsal.key";
 const WORK_FOLDER: &str = "rehearsal";
 const RETRY_INTERVAL: Duration = Duration::from_secs(3_600);
+/// The same, while the backup has begun anew and is not proven yet.
+const RENEWAL_INTERVAL: Duration = Duration::from_secs(300);
 const DURATION_MAX: Duration = Duration::from_secs(12 * 3_600);
 
 fn is_due(status: &Status, now: TimestampMs) -> bool {
     // Each failure is an alert, so it is not repeated every hour.
     let pause = |has_failed| if has_failed { 6 * HOUR_MS } else { DAY_MS };
-    let last = status.rehearsals.first();
+    let last =
+        status.rehearsals.first().filter(|last| last.problem.is_some() || !status.last_success_outdated);
     status.complete
         && !status.paused
         && status.muted_restore_ms.is_none()
@@ -40,7 +43,8 @@ impl Backups {
         drop(tokio::fs::remove_dir_all(self.host.data_dir().join(WORK_FOLDER)).await);
         let last_attempt = &parking_lot::Mutex::new(None::<Instant>);
         self.observe(|status| async move {
-            let is_resting = last_attempt.lock().is_some_and(|at| at.elapsed() < RETRY_INTERVAL);
+            let pause = if status.last_success_outdated { RENEWAL_INTERVAL } else { RETRY_INTERVAL };
+            let is_resting = last_attempt.lock().is_some_and(|at| at.elapsed() < pause);
             if is_resting || !is_due(&status, self.engine.now_ms()) {
                 return;
             }

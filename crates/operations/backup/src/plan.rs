@@ -88,6 +88,28 @@ impl Plan {
         })
     }
 
+    /// Describes the differences from an earlier plan, by the options of the command.
+    pub(crate) fn changes_since(&self, before: &Self) -> Vec<String> {
+        let values = |plan: &Self| {
+            [
+                ("--to", plan.target.clone()),
+                ("--keep-days", plan.keep_days.to_string()),
+                ("--snapshot-days", plan.snapshot_days.to_string()),
+                ("--interval-seconds", plan.interval_seconds.to_string()),
+            ]
+        };
+        let changed = values(before).into_iter().zip(values(self)).filter(|(old, new)| old != new);
+        let mut changes: Vec<_> =
+            changed.map(|((option, old), (_, new))| format!("{option}: {old} → {new}")).collect();
+
+        if self.recipients != before.recipients {
+            changes.push("--keys".to_owned());
+        } else if self.id != before.id && self.target == before.target {
+            changes.push("--new-chain".to_owned());
+        }
+        changes
+    }
+
     pub(crate) fn interval(&self) -> Duration {
         Duration::from_secs(self.interval_seconds.into())
     }

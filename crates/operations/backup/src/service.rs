@@ -13,7 +13,9 @@ use serde_json::{Map, Value};
 use tokio::sync::{Notify, watch};
 
 use crate::{
+    alarm,
     error::Result,
+    file_restore::FileRestore,
     history::{self, PLAN, PLAN_SETTING, UNMUTE},
     plan::{Plan, PlanRequest},
     segment::IdentityFiles,
@@ -56,6 +58,7 @@ pub struct Backups {
     pub(crate) starting: Arc<tokio::sync::Mutex<()>>,
     /// Whether this node has left the backups to another one, because it lacks their folder.
     pub(crate) lacks_folder: Arc<AtomicBool>,
+    pub(crate) file_restore: Arc<FileRestore>,
     /// Changes with the plan, the epoch, rehearsals and restores.
     pub(crate) changes: watch::Receiver<()>,
 }
@@ -131,6 +134,7 @@ impl Backups {
             hurry: Arc::default(),
             starting: Arc::default(),
             lacks_folder: Arc::default(),
+            file_restore: Arc::default(),
         }
     }
 
@@ -158,7 +162,9 @@ impl Backups {
             progress = Some((plan, state));
         }
         let now = self.engine.now_ms();
-        Ok(self.engine.read(move |reader| Ok(Status::read(reader, progress, rehearsals_max, now)?)).await?)
+        let status =
+            self.engine.read(move |reader| Ok(Status::read(reader, progress, rehearsals_max, now)?)).await?;
+        Ok(Status { file_restore: self.file_restore.progress(), ..status })
     }
 
     /// Passes the status to a function whenever it may have changed, until the future is dropped.
@@ -180,11 +186,33 @@ impl Backups {
     /// If the request is incomplete, the target does not work, or nothing can be written.
     pub async fn set_plan(&self, actor: Actor, request: PlanRequest) -> Result<()> {
         let has_new_keys = request.keys.is_some();
-        let mut plan = Box::pin(request.prepare(&self.engine, self.plan().await?)).await?;
+        let current = self.plan().await?;
+        let mut plan = Box::pin(request.prepare(&self.engine, current.clone())).await?;
         plan.same_disk = self.is_on_same_disk(&plan.target).await;
         let action = AuditAction::new(actor, PLAN).on_target(plan.target.as_str());
         let action = action.with("keep_days", plan.keep_days).with("new_keys", has_new_keys);
-        self.store_plan(action, serde_json::to_value(plan)?).await
+        let action = action.with("new_chain", current.as_ref().is_none_or(|current| current.id != plan.id));
+        self.store_plan(action, serde_json::to_value(&plan)?).await?;
+
+        if let Some(current) = current {
+            self.announce_change(&current, &plan).await;
+        }
+        Ok(())
+    }
+
+    /// Whoever controls this machine could otherwise make the recovery sheet useless, or shorten the history, unnoticed.
+    async fn announce_change(&self, before: &Plan, plan: &Plan) {
+        let options = plan.changes_since(before);
+        if options.is_empty() {
+            return;
+        }
+
+        let text = alarm::plan_change(self.alerts.language(), &options, before.recipients != plan.recipients);
+        if let Err(error) =
+            self.alerts.inform(&format!("backup plan {}", plan.changed_at_ms), &text, false).await
+        {
+            tracing::warn!(%error, "could not announce the new plan of backups");
+        }
     }
 
     pub(crate) async fn is_on_same_disk(&self, target: &str) -> bool {

@@ -16,6 +16,9 @@ pub(crate) struct Manifest {
     pub(crate) digest: Hex,
     pub(crate) parts: u64,
     pub(crate) identity: IdentityFiles,
+    /// Whether its log was verified, and its tables were derived from that. Version 1.0 copied the database as it was.
+    #[serde(default)]
+    pub(crate) is_verified: bool,
 }
 
 /// Returns the number of parts of a file. An empty file has one.

@@ -22,6 +22,8 @@ use axum::routing::post;
 use axum::{Json, Router};
 use serde::{Deserialize, Serialize};
 
+use crate::file_restore::FileOrder;
+use crate::inspection::Depth;
 use crate::{BackupError, Backups, Host, IdentityFiles, PlanRequest};
 
 /// Small files with the server's identity. They include the private authority, because devices trust it. Its key is
@@ -41,7 +43,7 @@ pub(crate) const IDENTITY_FILES: [&str; 12] = [
     "tls/server.json",
 ];
 /// The name of the lease, of the folder with the state of a single server, and of the cursor that limits trimming.
-const NAME: &str = "backup";
+pub(crate) const NAME: &str = "backup";
 /// The path of requests on the control socket.
 pub(crate) const CONTROL_PATH: &str = "/_alphorn/local/v1/backup";
 pub(crate) const SHEET_PATH: &str = "/_alphorn/local/v1/backup/recovery-sheet";
@@ -93,6 +95,7 @@ pub fn start(node: &Node, alerts: Arc<dyn alphorn_engine::AdministratorAlerts>) 
         };
         observed.observe(update).await;
     });
+    backups.start_file_restore(node);
     let rehearsing = backups.clone();
     tokio::spawn(async move { rehearsing.rehearse_regularly().await });
     let (running, trimming) = (backups.clone(), node.leases());
@@ -132,8 +135,14 @@ pub fn control_routes(backups: Backups) -> Router {
 }
 
 async fn respond(State(backups): State<Backups>, Json(request): Json<BackupRequest>) -> Response {
+    let mut unreachable = None;
     let done = match request {
         BackupRequest::Status => Ok(()),
+        BackupRequest::Inspect(depth) => {
+            unreachable = Box::pin(backups.inspect(depth)).await.err();
+            Ok(())
+        }
+        BackupRequest::FetchFiles(order) => backups.order_files(*order).await,
         BackupRequest::Hurry => {
             backups.hurry();
             Ok(())
@@ -149,7 +158,10 @@ async fn respond(State(backups): State<Backups>, Json(request): Json<BackupReque
         Ok(()) => backups.status().await.map_err(unknown),
         Err(error) => Err(error.into()),
     };
-    response(status)
+    response(status.map(|mut status| {
+        status.unreachable = unreachable.map(|error| error.to_string());
+        status
+    }))
 }
 
 /// Lets other servers try again later while this one is mute. It could neither fetch their keys nor missing events.
@@ -170,6 +182,9 @@ pub fn refuse_servers_when_muted(routes: Router<App>) -> Router<App> {
 #[serde(rename_all = "snake_case")]
 pub(crate) enum BackupRequest {
     Status,
+    /// Looks at the target first.
+    Inspect(Depth),
+    FetchFiles(Box<FileOrder>),
     /// Writes what the backup lacks without waiting for the interval.
     Hurry,
     Plan(Box<PlanRequest>),

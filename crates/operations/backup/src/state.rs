@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     error::{BackupError, Result},
     hash::Hex,
+    names::SnapshotName,
     plan::Plan,
 };
 
@@ -39,6 +40,8 @@ pub(crate) struct State {
     /// The end of the last segment; `None` until the first snapshot is copied.
     pub(crate) log: Option<Checkpoint>,
     pub(crate) segment_at_ms: Option<TimestampMs>,
+    /// The name of the last segment.
+    pub(crate) last_segment: Option<String>,
     /// The erasures that were requested or completed up to this position are stored.
     pub(crate) erasures: Position,
     /// The hash of the identity files that the segments have.
@@ -46,6 +49,8 @@ pub(crate) struct State {
     /// The ends of the latest complete snapshots.
     pub(crate) snapshots: Vec<Checkpoint>,
     pub(crate) snapshot_at_ms: Option<TimestampMs>,
+    /// The number of its parts.
+    pub(crate) snapshot_parts: u64,
     /// The time of the latest snapshot, even if it is not complete yet.
     pub(crate) copied_at_ms: Option<TimestampMs>,
     /// The oldest snapshot that the current keys open.
@@ -69,9 +74,18 @@ pub(crate) struct State {
 impl State {
     /// Returns the saved state if it belongs to this plan and epoch.
     pub(crate) async fn load(cursors: &dyn Cursors, plan: &Plan, epoch: u32) -> Result<Option<Self>> {
+        Ok(Self::load_any(cursors).await?.filter(|state| state.plan == plan.id && state.epoch == epoch))
+    }
+
+    pub(crate) async fn load_any(cursors: &dyn Cursors) -> Result<Option<Self>> {
         let saved = cursors.load(KEY).await.map_err(BackupError::impossible)?;
-        let state = saved.and_then(|(json, _)| serde_json::from_str::<Self>(&json).ok());
-        Ok(state.filter(|state| state.plan == plan.id && state.epoch == epoch))
+        Ok(saved.and_then(|(json, _)| serde_json::from_str(&json).ok()))
+    }
+
+    /// The latest complete snapshot.
+    pub(crate) fn snapshot(&self) -> Option<SnapshotName> {
+        let (at_ms, end) = self.snapshot_at_ms.zip(self.snapshots.first())?;
+        Some(SnapshotName { at_ms, chain: self.chain.clone(), records: end.seq })
     }
 
     /// Only the holder of the lease saves, and all that a state says is true. So it replaces any revision.

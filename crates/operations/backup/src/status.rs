@@ -8,6 +8,7 @@ use serde_json::Value;
 
 use crate::{
     alarm::Alarm,
+    file_restore::FileProgress,
     history::{self, REHEARSAL_AGE_MS_MAX, REHEARSAL_FAILED, REHEARSAL_PASSED},
     plan::Plan,
     report::Report,
@@ -64,10 +65,20 @@ pub struct Status {
     pub lock_verified: Option<bool>,
     /// When the last successful rehearsal ended.
     pub last_success_at_ms: Option<TimestampMs>,
+    /// Whether the backup has begun anew since then, so that this rehearsal does not count any more.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub last_success_outdated: bool,
+    /// How far this node is, while it fetches uploaded files from a backup.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub file_restore: Option<FileProgress>,
     /// The latest rehearsals, newest first.
     pub rehearsals: Vec<Report>,
     /// Why the backup fails now.
     pub errors: Vec<String>,
+    /// Why this node could not look at the target, if the command line has asked it to.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(skip)]
+    pub unreachable: Option<String>,
     /// What needs an administrator.
     pub alarms: Vec<Alarm>,
 }
@@ -93,12 +104,16 @@ impl Status {
             last_record: reader.applied()?,
             muted_restore_ms: history::muted_restore(reader)?,
             last_success_at_ms: history::last_rehearsal_at(reader, REHEARSAL_PASSED)?,
+            last_success_outdated: history::is_proof_outdated(reader)?,
             rehearsals: details.filter_map(|details| serde_json::from_value(details).ok()).collect(),
             ..Self::default()
         };
         if let Some((plan, state)) = progress {
-            let state =
-                state.unwrap_or_else(|| State { started_at_ms: plan.changed_at_ms, ..State::default() });
+            let empty = |started_at_ms| State { started_at_ms, ..State::default() };
+            let state = match (state, history::broken_chain(reader)?) {
+                (Some(state), Some(broken)) if state.chain == broken.chain => empty(broken.noticed_at_ms),
+                (state, _) => state.unwrap_or_else(|| empty(plan.changed_at_ms)),
+            };
             status.add_progress(reader, plan, &state, now)?;
         }
         Ok(status)
@@ -153,6 +168,7 @@ impl Status {
                 age(self.last_success_at_ms.unwrap_or(0).max(plan.since_ms)) > REHEARSAL_AGE_MS_MAX,
             ),
             (Alarm::LockBroken, state.lock_verified == Some(false)),
+            (Alarm::ObjectsMissing, history::are_objects_missing(reader)?),
         ];
         // A mute server makes no backups, and says why.
         let is_active = self.muted_restore_ms.is_none();

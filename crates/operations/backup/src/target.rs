@@ -47,6 +47,11 @@ impl Target {
         Ok(Self { objects, location: location.to_owned() })
     }
 
+    /// Lets a mute server read from it.
+    pub(crate) fn ignore_mute(&mut self) {
+        self.objects.ignore_mute();
+    }
+
     /// Reserves the target for a server. Two servers would delete each other's backups.
     pub(crate) async fn claim(&self, server: &str) -> Result<()> {
         if self.get(MARKER).await?.is_some() {

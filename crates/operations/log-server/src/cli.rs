@@ -21,13 +21,13 @@ use alphorn_host::services::Services;
 use alphorn_host::{identity, services};
 use alphorn_log::jetstream::Names;
 use alphorn_log::jetstream::{Cluster, TrimOutcome};
+use alphorn_maintenance::media::Destination;
 use alphorn_maintenance::{epoch, media, store};
-use alphorn_media::storage::Storage;
+use alphorn_media::storage::{SharedStore, Storage};
 use alphorn_model::{Clock as _, Digest, OwnedServerName, SystemClock, SystemEntropy};
 use alphorn_store::maintenance;
 use anyhow::Context as _;
 use arguments::ClusterCommand;
-use futures_util::FutureExt as _;
 use serde_json::json;
 
 use crate::files::LocalCluster;
@@ -160,7 +160,7 @@ async fn create_log(
             maintenance::rebase_at(&path)?;
         }
         maintenance::set_cluster_at(&path, Some(&config.cluster.name))?;
-        files = replicate_media(&folder, &cluster, output).await?;
+        files = replicate_media(&folder, &cluster, Destination::Cluster, output).await?;
     }
     let (mut epochs, mut digest) = (Vec::new(), Digest::default());
     if records > 0 {
@@ -207,17 +207,20 @@ async fn import(
     Ok(done)
 }
 
-/// Copies media files between this data directory and the cluster, so that both have all of them.
-async fn replicate_media(folder: &DataDir, cluster: &Cluster, output: Output) -> anyhow::Result<u64> {
-    let database = folder.path(DATABASE);
-    let hashes = move |object: String| {
-        let hash = maintenance::hash_of_object_at(&database, &object).ok().flatten();
-        std::future::ready(hash).boxed()
-    };
-    let remote = SharedMedia::new(cluster.client().clone(), cluster.names().clone(), Arc::new(hashes));
-    let storage = Storage::replicated(&folder.path(MEDIA), Arc::new(remote));
-    let storage = storage.context("cannot open the media folder")?;
-    media::replicate(&folder.path(DATABASE), &storage, output).await
+/// Copies media files between this data directory and the cluster.
+async fn replicate_media(
+    folder: &DataDir,
+    cluster: &Cluster,
+    to: Destination,
+    output: Output,
+) -> anyhow::Result<u64> {
+    let remote = SharedMedia::new(cluster.client().clone(), cluster.names().clone(), None);
+    media::replicate(&folder.path(DATABASE), &open_storage(folder, Arc::new(remote))?, to, output).await
+}
+
+fn open_storage(folder: &DataDir, shared: Arc<dyn SharedStore>) -> anyhow::Result<Storage> {
+    let hashes = media::hashes_at(folder.path(DATABASE));
+    Storage::open(&folder.path(MEDIA), Some(shared), hashes).context("cannot open the media folder")
 }
 
 async fn leave(config: &Config, output: Output, without_files: bool) -> anyhow::Result<()> {
@@ -248,7 +251,7 @@ async fn leave(config: &Config, output: Output, without_files: bool) -> anyhow::
             );
             complete = true;
         }
-        files = replicate_media(&folder, &cluster, output).await?;
+        files = replicate_media(&folder, &cluster, Destination::Local, output).await?;
     }
     maintenance::set_cluster_at(&path, None)?;
     if !complete {
@@ -281,10 +284,9 @@ async fn save_replica(
         (LocalCluster::read(folder.root())?, Names::new(&config.cluster.name, &config.cluster.site));
     let replica =
         local.as_ref().and_then(LocalCluster::own).map(|own| marks::folder(folder.root(), &own.log_server));
-    let found = ReplicaFiles::find(replica.as_deref(), &names.media_stream(), folder.path(DATABASE))
-        .context("cannot read the replica")?;
-    let storage =
-        Storage::replicated(&folder.path(MEDIA), Arc::new(found)).context("cannot open the media folder")?;
+    let found =
+        ReplicaFiles::find(replica.as_deref(), &names.media_stream()).context("cannot read the replica")?;
+    let storage = open_storage(folder, Arc::new(found))?;
     let (files, lost) = media::fetch_missing(&folder.path(DATABASE), folder.root(), &storage, output).await?;
     let mut losses = String::new();
     if !lost.is_empty() {

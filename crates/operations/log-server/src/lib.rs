@@ -23,6 +23,7 @@ pub mod replica;
 mod salvage;
 mod scrub;
 mod site;
+pub mod space;
 pub mod standby_sites;
 mod state;
 mod supervisor;

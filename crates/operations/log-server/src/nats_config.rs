@@ -132,7 +132,7 @@ fn routes(cluster: &LocalCluster, password: &str) -> Vec<String> {
 }
 
 /// Refused writes are easier to recover from than a full disk. The node's database needs as much space as the log.
-fn file_store_bytes_max(data_dir: &Path, store: &Path) -> u64 {
+pub(crate) fn file_store_bytes_max(data_dir: &Path, store: &Path) -> u64 {
     let device = |folder: &Path| std::fs::metadata(folder).map(|metadata| metadata.dev()).ok();
     let tenths = if device(data_dir) == device(store) { 4 } else { 9 };
     os::disk_space(store).map_or(u64::MAX >> 1, |(_, total)| total / 10 * tenths)

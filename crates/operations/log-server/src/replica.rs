@@ -23,7 +23,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(3);
 /// With less free space, a restarted server would fail again.
 const FREE_BYTES_MIN: u64 = 32 << 20;
 
-async fn ask(path: &str) -> Option<Value> {
+pub(crate) async fn ask(path: &str) -> Option<Value> {
     serde_json::from_slice(&Box::pin(reach::get(&format!("http://{MONITORING}"), path)).await.ok()?.body).ok()
 }
 

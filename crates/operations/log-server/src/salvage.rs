@@ -4,12 +4,11 @@
 use std::collections::HashMap;
 use std::io::{self, Cursor};
 use std::os::unix::fs::FileExt as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 use alphorn_media::StorageError;
 use alphorn_media::storage::{SharedStore, SharedStoreReader};
-use alphorn_store::maintenance;
 use futures_util::future::{BoxFuture, ready};
 use serde_json::Value;
 use tokio_util::io::StreamReader;
@@ -35,7 +34,6 @@ pub(crate) fn records_after(folder: &Path, stream: &str, last: u64) -> io::Resul
 /// The files in the replica. Nothing is written to it.
 #[derive(Debug, Default)]
 pub(crate) struct ReplicaFiles {
-    database: PathBuf,
     /// The id of each object, by its name.
     ids: HashMap<String, String>,
     /// The block, offset and length of each chunk, by the id of its object.
@@ -44,8 +42,8 @@ pub(crate) struct ReplicaFiles {
 
 impl ReplicaFiles {
     /// Finds the files in the replica of a stream, if this machine has one.
-    pub(crate) fn find(folder: Option<&Path>, stream: &str, database: PathBuf) -> io::Result<Self> {
-        let mut files = Self { database, ..Self::default() };
+    pub(crate) fn find(folder: Option<&Path>, stream: &str) -> io::Result<Self> {
+        let mut files = Self::default();
         for path in folder
             .map(|folder| blocks(folder, stream))
             .transpose()?
@@ -85,14 +83,6 @@ impl SharedStore for ReplicaFiles {
             Box::new(StreamReader::new(futures_util::stream::iter(chunks))) as SharedStoreReader
         });
         Box::pin(ready(reader.ok_or(StorageError::NotFound)))
-    }
-
-    fn expected_sha256(&self, name: &str) -> BoxFuture<'static, Option<String>> {
-        Box::pin(ready(
-            maintenance::hash_of_object_at(&self.database, name.rsplit('/').next().unwrap_or_default())
-                .ok()
-                .flatten(),
-        ))
     }
 
     fn put(&self, _: String, _: tokio::fs::File) -> BoxFuture<'static, Result<(), StorageError>> {

@@ -48,7 +48,7 @@ where
     node.checks.add(Check::rarely(CHECK, "capacity.md#compaction").local(), &watcher, |watcher| async move {
         let found = watcher.borrow().as_ref().map(|why| format!("the log cannot be compacted: {why}"));
         Ok(Vec::from_iter(found.map(|found| {
-            Finding::fault(CHECK, found, "check the free disk space, and run `alphorn store check`")
+            Finding::fault(CHECK, found, "check the free disk space, and do what `alphorn store check` says")
         })))
     });
     tokio::spawn(after_unmute(async move {

@@ -11,10 +11,10 @@ use alphorn_host::progress::Progress;
 use alphorn_store::maintenance;
 use alphorn_store::maintenance::CheckReport;
 use anyhow::Context as _;
-use clap::Subcommand;
+use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 
-use crate::{epoch, media};
+use crate::{epoch, files, media};
 
 /// How long records stay whole, for clients that repeat a request and for followers that are late.
 pub(crate) const AGE_HOURS: u32 = 24;
@@ -23,7 +23,14 @@ pub(crate) const AGE_HOURS: u32 = 24;
 #[derive(Debug, Subcommand)]
 pub enum StoreCommand {
     /// Rebuild all derived tables from the log; the server must be stopped.
+    ///
+    /// It writes a new database, and replaces the old one only when that is complete.
     Rebuild,
+    /// Repair a damaged database, with the help of the continuous backup; the server must be stopped.
+    ///
+    /// Everything that is newer than the backup is kept, and what cannot be recovered is listed. If only tables are damaged,
+    /// no backup is needed. The repair needs free space for two more databases.
+    Repair(RepairOptions),
     /// Verify the log and the derived tables.
     Check,
     /// Remove what is superseded from the log, and return unused space to the disk; the server must be stopped.
@@ -42,6 +49,30 @@ pub enum StoreCommand {
     NewEpoch,
 }
 
+/// Options of `store repair`.
+#[derive(Debug, Args)]
+pub struct RepairOptions {
+    /// The recovery sheet or key. A server that rehearses restores itself has a key of its own.
+    #[arg(long, value_name = "FILE")]
+    pub key: Option<PathBuf>,
+    /// The directory or bucket of the backups, if they have moved.
+    #[arg(long, value_name = "TARGET")]
+    pub from: Option<String>,
+    /// Use only what is left of the database, and give up its damaged records.
+    #[arg(long, conflicts_with_all = ["key", "from"])]
+    pub without_backup: bool,
+}
+
+/// Returns what an administrator does about a damaged database.
+#[must_use]
+pub const fn remedy(is_node: bool) -> &'static str {
+    if is_node {
+        "check the disk; a running node replaces its database by itself, as soon as another node works"
+    } else {
+        "check the disk, stop the server, and run `alphorn store repair`"
+    }
+}
+
 /// `alphorn store rebuild`
 pub fn rebuild(config: &Config, output: Output) -> anyhow::Result<()> {
     let folder = DataDir::open(&config.data_dir)?;
@@ -52,7 +83,14 @@ pub fn rebuild(config: &Config, output: Output) -> anyhow::Result<()> {
         records = done;
         progress.show(done, all);
     })
-    .with_context(|| format!("cannot rebuild {}", path.display()))?;
+    .map_err(|error| match error.is_damage() {
+        true => anyhow::anyhow!(
+            "the log is damaged, and nothing was changed: {error}\n{}",
+            remedy(cluster::is_node(config))
+        ),
+        false => anyhow::Error::new(error)
+            .context(format!("cannot rebuild {}, which is unchanged", path.display())),
+    })?;
     drop(progress);
     output.print(&json!({ "records": records }), |_| format!("Rebuilt all tables from {records} records.\n"))
 }
@@ -85,17 +123,27 @@ pub fn check(config: &Config, output: Output) -> anyhow::Result<()> {
     };
     let report = report(&path, &scratch.file("derived"), output)?;
     let mut problems = report.problems;
-    problems.extend(media::check(&path, &config.data_dir, cluster::is_node(config), output)?);
+    // A damaged database has no reliable list of files.
+    let remedy = if problems.is_empty() {
+        problems = media::check(&path, &config.data_dir, cluster::is_node(config), output)?;
+        files::LOST_FILES_REMEDY
+    } else if cluster::is_node(config) {
+        "check the disk, stop this node, and run `alphorn store repair`"
+    } else {
+        remedy(false)
+    };
     let result = json!({ "records": report.records, "problems": problems });
     output.print(&result, |result| report_text(result, report.records))?;
-    anyhow::ensure!(problems.is_empty(), "the store has {} problems", problems.len());
+    anyhow::ensure!(problems.is_empty(), "the store has {} problems: {remedy}", problems.len());
     Ok(())
 }
 
 /// Checks one database.
 pub fn report(path: &Path, scratch: &Path, output: Output) -> anyhow::Result<CheckReport> {
-    // The tables of an older version must be rebuilt first. Damage is found by the check below.
-    if let Err(error) = maintenance::upgrade_at(path) {
+    // The tables of an older version must be rebuilt first. That happens in place, which a damaged database may not survive.
+    if maintenance::find_damage(path).is_ok_and(|damage| damage.is_none())
+        && let Err(error) = maintenance::upgrade_at(path)
+    {
         tracing::debug!(%error, "could not upgrade the tables before the check");
     }
     let mut progress = Progress::of("checking records", output.json);

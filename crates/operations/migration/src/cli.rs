@@ -13,8 +13,9 @@ use alphorn_host::output::Output;
 use alphorn_host::progress::Progress;
 use alphorn_host::{backend, cluster, identity, installed};
 use alphorn_log::jetstream::Cluster;
-use alphorn_maintenance::{archive, store};
-use alphorn_media::storage::Storage;
+use alphorn_maintenance::files::FileStore;
+use alphorn_maintenance::{archive, files, media, store};
+use alphorn_media::storage::{SharedStore, Storage};
 use alphorn_model::{Clock as _, SystemClock, SystemEntropy};
 use alphorn_store::{Store, maintenance};
 use anyhow::Context as _;
@@ -204,7 +205,12 @@ fn run_import(config: &Config, output: Output, options: &ImportOptions) -> anyho
     let opened = Backend::open(folder, &config, &name, &key, Arc::new(SystemClock), Arc::new(Metrics::new()));
     let backend = runtime.block_on(opened)?;
     let report = runtime.block_on(Box::pin(async {
-        let media = backend::open_media(folder, &config.limits, &backend.engine, backend.cluster.as_ref())?;
+        let media =
+            backend::open_media(folder, &config.limits, &backend.engine, backend.cluster.as_ref(), None)?;
+        let setting = backend.engine.store().read(FileStore::read)?;
+        if real.is_some() {
+            media.storage().set_buckets(setting.open(backend.engine.signer())?);
+        }
         let mut progress = Progress::of("facts written", output.json);
         let mut show = |count| progress.count(count);
         let target = Target::new(&backend.engine, real.is_some().then(|| media.storage()), &mut show);
@@ -316,18 +322,18 @@ fn run_export(config: &Config, options: &ExportOptions) -> anyhow::Result<Report
         Store::open(&copy, true, Arc::new(())).context("cannot open the copy of the database")?;
     runtime()?.block_on(Box::pin(async {
         let mut storages = vec![Storage::open_local_read_only(&config.data_dir.join(MEDIA))];
-        // A node has only the files that clients have requested from it.
+        // The data directory has only a cache of files whose home is the cluster or a bucket.
+        let mut embedded: Option<Arc<dyn SharedStore>> = None;
         if cluster::is_node(config) {
             let cluster =
                 Cluster::connect(cluster::settings(&config.cluster, signer.server_name().as_str())?).await?;
-            let store = store.clone();
-            let hashes = move |object: String| {
-                std::future::ready(store.read(|reader| reader.hash_of_object(&object)).ok().flatten()).boxed()
-            };
-            let remote =
-                SharedMedia::new(cluster.client().clone(), cluster.names().clone(), Arc::new(hashes));
-            storages.push(Storage::replicated(&scratch.0.path(MEDIA), Arc::new(remote))?);
+            embedded =
+                Some(Arc::new(SharedMedia::new(cluster.client().clone(), cluster.names().clone(), None)));
         }
+        let shared = Storage::open(&scratch.0.path(MEDIA), embedded, media::hashes_at(copy.clone()))?;
+        shared.set_buckets(store.read(FileStore::read)?.open(&signer)?);
+        storages.push(shared.clone());
+        tokio::spawn(async move { shared.limit_cache(files::CACHE_BYTES_MAX).await });
         let source =
             Source { store: &store, signer: &signer, storages: &storages, now: SystemClock.now_ms() };
         let mut report = match options.format {

@@ -1,4 +1,4 @@
-//! Layer 2: where backups and the journal store their objects: a folder, or a bucket of an S3 server. Names have `/` between
+//! Layer 2: where backups, the journal and files are stored: a folder, or a bucket of an S3 server. Names have `/` between
 //! their parts. Every function that returns a [`TargetError`] fails if the target is absent, full or too slow.
 
 pub mod arguments;
@@ -9,7 +9,11 @@ use alphorn_model::TimestampMs;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use self::{folder::Folder, s3::Bucket};
+use self::folder::Folder;
+pub use self::s3::{
+    Bucket,
+    large::{ObjectPage, Upload},
+};
 
 /// The size of the largest object.
 pub const OBJECT_BYTES_MAX: usize = 64 << 20;
@@ -85,6 +89,13 @@ impl Target {
         let missing = "a bucket needs the environment variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY";
         let access = access.ok_or_else(|| TargetError::invalid(missing))?;
         Ok(Self(Kind::Bucket(Box::new(Bucket::new(location, access, layout.marker)?))))
+    }
+
+    /// Lets requests leave while the server is mute, so that a restored one can read its files.
+    pub fn ignore_mute(&mut self) {
+        if let Kind::Bucket(bucket) = &mut self.0 {
+            bucket.ignore_mute();
+        }
     }
 
     /// Writes the marker.

@@ -1,5 +1,7 @@
 //! A bucket of an S3 server, with Object Lock in compliance mode.
 
+pub(crate) mod large;
+
 use alphorn_config::time::{format_time, parse_http_date, parse_time};
 use std::time::{Duration, Instant};
 
@@ -28,7 +30,8 @@ const LOCKED_UNTIL: &str = "x-amz-object-lock-retain-until-date";
 
 type Headers = Vec<(&'static str, String)>;
 
-pub(super) struct Bucket {
+/// A bucket, or a prefix in one.
+pub struct Bucket {
     bucket: rusty_s3::Bucket,
     pub(super) marker: &'static str,
     /// Empty, or with `/` at its end.
@@ -84,7 +87,8 @@ fn check_status(what: &str, response: Response<Bytes>) -> Result<Response<Bytes>
 }
 
 impl Bucket {
-    pub(super) fn new(location: &str, access: &S3Access, marker: &'static str) -> Result<Self> {
+    /// Prepares access to `https://HOST/BUCKET/PREFIX`. `marker` is the object that names its owner.
+    pub fn new(location: &str, access: &S3Access, marker: &'static str) -> Result<Self> {
         let invalid = || TargetError::invalid("expected https://HOST/BUCKET or https://HOST/BUCKET/PREFIX");
         let origin = alphorn_egress::origin(location).ok_or_else(invalid)?;
         let path = location.strip_prefix(&origin).ok_or_else(invalid)?.trim_matches('/');
@@ -104,6 +108,16 @@ impl Bucket {
             egress: egress.map_err(TargetError::invalid)?,
             date: Mutex::new(None),
         })
+    }
+
+    /// Lets requests leave while the server is mute.
+    pub const fn ignore_mute(&mut self) {
+        self.egress.ignore_mute();
+    }
+
+    /// Returns true if an object exists.
+    pub async fn contains(&self, name: &str) -> Result<bool> {
+        Ok(self.head(&self.key(name)).await?.is_some())
     }
 
     fn key(&self, name: &str) -> String {
@@ -144,12 +158,8 @@ impl Bucket {
         Ok(self.date.lock().and_then(|(date, _)| date))
     }
 
-    pub(super) async fn put(
-        &self,
-        name: &str,
-        content: Bytes,
-        locked_until: Option<TimestampMs>,
-    ) -> Result<()> {
+    /// Stores an object.
+    pub async fn put(&self, name: &str, content: Bytes, locked_until: Option<TimestampMs>) -> Result<()> {
         let (key, headers) = (self.key(name), lock_headers(locked_until));
         let request = sign(self.bucket.put_object(Some(&self.credentials), &key), headers, content);
         check_status("store an object", self.send(request).await?).map(drop)
@@ -178,7 +188,8 @@ impl Bucket {
             .and_then(|found| header(&found, LOCKED_UNTIL).and_then(parse_time)))
     }
 
-    pub(super) async fn get(&self, name: &str) -> Result<Option<Bytes>> {
+    /// Returns an object, if it exists.
+    pub async fn get(&self, name: &str) -> Result<Option<Bytes>> {
         let key = self.key(name);
         let request = sign(self.bucket.get_object(Some(&self.credentials), &key), Vec::new(), Bytes::new());
         let response = self.send(request).await?;
@@ -239,8 +250,8 @@ impl Bucket {
         Err(TargetError::Failed(format!("{folder} has too many objects")))
     }
 
-    /// Without a version, a bucket with versions would only hide the object.
-    pub(super) async fn delete(&self, name: &str) -> Result<bool> {
+    /// Deletes all versions of an object, which would otherwise only be hidden. Returns false if the server refuses.
+    pub async fn delete(&self, name: &str) -> Result<bool> {
         let key = self.key(name);
         for _ in 0..VERSIONS_MAX {
             let Some(found) = self.head(&key).await? else { return Ok(true) };

@@ -185,6 +185,9 @@ async fn check_replicas(config: &Config) -> Finding {
 }
 
 fn check_backup(config: &Config, status: &UpgradeStatus) -> Option<Finding> {
+    if let Some(problem) = alphorn_backup::doctor::check_target(config) {
+        return Some(problem);
+    }
     if status.lacks_rehearsal {
         return Some(Finding::problem("backup", LACKS_REHEARSAL, REHEARSAL_REMEDY));
     }

@@ -5,7 +5,7 @@ use alphorn_cluster::NodeRelease;
 use alphorn_model::release;
 
 /// The reason that `--force` overrides.
-pub(crate) const LACKS_REHEARSAL: &str = "no backup was rehearsed successfully within 48 hours";
+pub(crate) const LACKS_REHEARSAL: &str = "the present backup was not rehearsed successfully within 48 hours";
 
 /// What a node has read.
 pub(super) struct Observation {

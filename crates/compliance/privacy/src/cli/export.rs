@@ -11,7 +11,7 @@ use alphorn_host::data_dir::{make_private_folder, read_text, write_file};
 use alphorn_host::installed;
 use alphorn_host::output::Output;
 use alphorn_host::show::text;
-use alphorn_maintenance::archive;
+use alphorn_maintenance::{archive, files};
 use alphorn_media::BlobKey;
 use alphorn_media::storage::Storage;
 use anyhow::Context as _;
@@ -79,7 +79,8 @@ fn write_all(config: &Config, name: &str, dir: &Path) -> anyhow::Result<Progress
         let request = PersonRequest::File { name: name.to_owned(), from: progress.next.clone() };
         let page: Page = serde_json::from_value(ask(config, request)?)?;
         for (id, object) in page.objects {
-            match runtime.block_on(copy_file(&storage, &object, &dir.join(FILES), &id))? {
+            let copy = || runtime.block_on(copy_file(&storage, &object, &dir.join(FILES), &id));
+            match copy()? || (files::cli::request_copy(config, &object) && copy()?) {
                 true => progress.files += 1,
                 false => progress.missing_files.push(id),
             }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use alphorn_log::LogError;
 use alphorn_log::jetstream::{ClusterHandle, State};
-use alphorn_store::maintenance;
+use alphorn_store::{Store, maintenance};
 use async_nats::Message;
 use futures_util::StreamExt as _;
 use futures_util::stream::select;
@@ -52,13 +52,13 @@ impl SnapshotFile {
 struct SnapshotServer {
     cluster: ClusterHandle,
     cipher: MessageCipher,
-    database: PathBuf,
+    store: Store,
     /// The snapshot that is being created or downloaded.
     current: Mutex<Option<SnapshotFile>>,
 }
 
-/// Serves snapshots of the store in `database` until the connection to NATS is closed.
-pub async fn serve_snapshots(cluster: ClusterHandle, secret: Zeroizing<String>, database: PathBuf) {
+/// Serves snapshots of a store until the connection to NATS is closed.
+pub async fn serve_snapshots(cluster: ClusterHandle, secret: Zeroizing<String>, store: Store) {
     let cipher = match MessageCipher::new(&secret) {
         Ok(cipher) => cipher,
         Err(error) => return tracing::warn!(%error, "snapshot server unavailable"),
@@ -70,7 +70,7 @@ pub async fn serve_snapshots(cluster: ClusterHandle, secret: Zeroizing<String>, 
     ) else {
         return;
     };
-    let server = Arc::new(SnapshotServer { cluster, cipher, database, current: Mutex::new(None) });
+    let server = Arc::new(SnapshotServer { cluster, cipher, store, current: Mutex::new(None) });
     maintenance::discard(&server.temporary_path());
     let requests = select(to_all, to_this_node).for_each_concurrent(REQUESTS_MAX, |message| {
         let server = Arc::clone(&server);
@@ -88,7 +88,7 @@ pub async fn serve_snapshots(cluster: ClusterHandle, secret: Zeroizing<String>, 
 
 impl SnapshotServer {
     fn temporary_path(&self) -> PathBuf {
-        with_suffix(&self.database, ".lent")
+        with_suffix(self.store.path(), ".lent")
     }
 
     async fn respond(self: &Arc<Self>, message: &Message) {
@@ -125,7 +125,7 @@ impl SnapshotServer {
                 digest.map(|digest| SnapshotResponse::Digest { node: self.cluster.node(), digest })
             }
             RequestKind::Progress => {
-                let [bytes, all] = [&self.temporary_path(), &self.database]
+                let [bytes, all] = [&self.temporary_path(), self.store.path()]
                     .map(|path| path.metadata().map_or(0, |file| file.len()));
                 Some(SnapshotResponse::Progress { bytes, all })
             }
@@ -164,7 +164,7 @@ impl SnapshotServer {
             Some(SnapshotFile { run: run.to_owned(), last_used: Instant::now(), stage: Stage::Pending });
         let server = Arc::clone(self);
         tokio::task::spawn_blocking(move || {
-            let stage = match create_file(&server.database, &server.temporary_path()) {
+            let stage = match create_file(&server.store, &server.temporary_path()) {
                 Ok((file, response)) => Stage::Created { file: Arc::new(file), response },
                 Err(error) => {
                     tracing::warn!(%error, "could not create a snapshot for another node");
@@ -208,18 +208,17 @@ impl SnapshotServer {
     }
 }
 
-/// Creates a consistent copy of the store. The file is deleted while it is still open, so that its space is freed even if
+/// Creates a verified copy of the store. The file is deleted while it is still open, so that its space is freed even if
 /// the process is killed.
-fn create_file(database: &Path, target: &Path) -> Result<(File, SnapshotResponse), SnapshotError> {
+fn create_file(store: &Store, target: &Path) -> Result<(File, SnapshotResponse), SnapshotError> {
+    let database = store.path();
     let needed = std::fs::metadata(database)?.len().saturating_add(RESERVED_BYTES);
     let disk = rustix::fs::statvfs(database).map_err(std::io::Error::from)?;
     let free = disk.f_bavail.saturating_mul(disk.f_frsize);
     if free <= needed {
         return Err(SnapshotError::DiskSpace { needed, free });
     }
-    maintenance::discard(target);
-    maintenance::backup(database, target)?;
-    let (applied, digest) = maintenance::snapshot_digest(target)?;
+    let (applied, digest) = store.copy_verified(target, None)?;
     let file = File::open(target)?;
     let bytes = file.metadata()?.len();
     maintenance::discard(target);

@@ -27,8 +27,8 @@ pub struct WriteRates {
     pub to_device: Rate,
 }
 
-/// Returns true if the disk has space for more than messages.
-pub type HasDiskSpace = Arc<dyn Fn() -> bool + Send + Sync>;
+/// Returns true if the disk has space for this many bytes, besides the reserve for messages.
+pub type HasDiskSpace = Arc<dyn Fn(u64) -> bool + Send + Sync>;
 
 /// The budget of all writes. By default it has no limits. Cheap to clone.
 #[derive(Clone, Default)]
@@ -181,7 +181,15 @@ impl WriteBudget {
     /// # Errors
     /// `M_RESOURCE_LIMIT_EXCEEDED`.
     pub fn check_disk_space(&self) -> Result<(), Refusal> {
-        if self.has_disk_space.as_ref().is_none_or(|has_disk_space| has_disk_space()) {
+        self.check_disk_space_for(0)
+    }
+
+    /// Refuses a file that would take a part of the disk's reserve.
+    ///
+    /// # Errors
+    /// `M_RESOURCE_LIMIT_EXCEEDED`.
+    pub fn check_disk_space_for(&self, bytes: u64) -> Result<(), Refusal> {
+        if self.has_disk_space.as_ref().is_none_or(|has_disk_space| has_disk_space(bytes)) {
             return Ok(());
         }
         let message = "the server's disk is nearly full: the remaining space is reserved for messages";

@@ -72,8 +72,8 @@ pub fn disk(config: &Config) -> Option<Finding> {
         let remedy = "without space, the server refuses messages; enlarge the disk, or delete old files";
         return Some(Finding::problem("disk", found, remedy));
     }
-    if free < total / 10 {
-        return Some(Finding::warning("disk", found, "plan a larger disk"));
+    if free < total / 10 + config.limits.disk_reserve_bytes.min(total / 10) {
+        return Some(Finding::warning("disk", found, "plan a larger disk: uploads are refused first"));
     }
     Some(Finding::good("disk", found))
 }

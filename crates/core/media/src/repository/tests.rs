@@ -68,7 +68,7 @@ async fn thumbnails_are_created_once_and_stored() {
     // The stored thumbnail does not need the original.
     media.storage().delete(&key(1)).await.unwrap();
     assert_eq!(media.thumbnail(&key(1), crop(96, false)).await.unwrap(), first);
-    assert!(media.in_progress.lock().values().all(|lock| lock.strong_count() == 0));
+    assert!(media.in_progress.0.lock().values().all(|lock| lock.strong_count() == 0));
 }
 
 #[tokio::test]

@@ -1,4 +1,4 @@
-//! A local folder.
+//! A local folder. Unfinished uploads are in one folder, so that deleting them at start is limited work.
 //!
 //! ```text
 //! <folder>/incoming/<n>          unfinished uploads; deleted at start
@@ -75,6 +75,10 @@ impl LocalFiles {
             target: self.0.root.join(path.as_str()),
             files: self.clone(),
         })
+    }
+
+    pub(super) async fn contains(&self, path: &ObjectPath) -> Result<bool, StorageError> {
+        Ok(tokio::fs::try_exists(self.0.root.join(path.as_str())).await?)
     }
 
     /// Opens a finished file.

@@ -2,7 +2,7 @@
 
 use sha2::{Digest as _, Sha256};
 
-use super::{Backend, BlobRead, ObjectPath, Storage, StorageError};
+use super::{BlobRead, ObjectPath, Storage, StorageError};
 use crate::BlobKey;
 
 /// Its key follows from its owner and its content, so every node finds it, and no other user.
@@ -31,12 +31,11 @@ impl UploadPart {
 impl Storage {
     /// Opens a part, whichever node has received it.
     pub async fn read_part(&self, part: &UploadPart) -> Result<BlobRead, StorageError> {
-        match (self.read(&part.key, None).await, &self.0) {
-            (Err(StorageError::NotFound), Backend::Replicated(files)) => {
-                files.fetch_with_hash(&ObjectPath::original(&part.key), &part.sha256).await?;
-                self.read(&part.key, None).await
-            }
-            (read, _) => read,
+        let path = ObjectPath::original(&part.key);
+        if !self.0.files.contains(&path).await? {
+            self.fetch_from(self.stores(), &path, &part.sha256).await?;
         }
+
+        self.0.files.read(&path, None).await
     }
 }

@@ -1,7 +1,8 @@
 //! Tests that run on every storage backend.
 
-use futures_util::stream;
+use futures_util::{future::BoxFuture, stream};
 use proptest::prelude::*;
+use tokio::io::AsyncReadExt as _;
 
 use super::*;
 
@@ -24,14 +25,8 @@ struct Fixture {
 fn backends() -> Vec<Fixture> {
     let folder = tempfile::tempdir().unwrap();
     let storage = Storage::open_local(folder.path()).unwrap();
-    vec![
-        Fixture { storage, folder: Some(folder) },
-        #[cfg(feature = "object-store")]
-        Fixture {
-            storage: Storage::from_object_store(std::sync::Arc::new(object_store::memory::InMemory::new())),
-            folder: None,
-        },
-    ]
+    let Cluster { storage: cached, folder: cache, .. } = Cluster::new();
+    vec![Fixture { storage, folder: Some(folder) }, Fixture { storage: cached, folder: Some(cache) }]
 }
 
 async fn read(storage: &Storage, key: &BlobKey, range: Option<Range<u64>>) -> Vec<u8> {
@@ -148,17 +143,6 @@ async fn concurrent_uploads_are_independent() {
     }
 }
 
-#[cfg(feature = "object-store")]
-#[tokio::test]
-async fn large_uploads_are_sent_to_the_object_store_in_parts() {
-    let storage = Storage::from_object_store(std::sync::Arc::new(object_store::memory::InMemory::new()));
-    let piece = Bytes::from(vec![7; 1024 * 1024]);
-    let pieces = stream::iter(vec![Ok::<_, Never>(piece); 20]);
-    let stored = storage.put(&key(7), pieces, u64::MAX).await.unwrap();
-    assert_eq!(stored.size_bytes, 20 * 1024 * 1024);
-    assert_eq!(storage.measure(&key(7)).await.unwrap(), stored);
-}
-
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(24))]
     #[test]
@@ -200,4 +184,111 @@ async fn only_uploads_are_listed_by_shard() {
     assert_eq!(keys, [(expected_key, true)]);
     assert_eq!(storage.list_blobs(0x00, 100).await.unwrap(), []);
     assert_eq!(storage.list_blobs(0xab, 0).await.unwrap(), []);
+}
+
+#[derive(Debug, Default)]
+struct Memory(Arc<Mutex<HashMap<String, Vec<u8>>>>);
+
+impl SharedStore for Memory {
+    fn put(&self, name: String, mut file: tokio::fs::File) -> BoxFuture<'static, Result<(), StorageError>> {
+        let objects = Arc::clone(&self.0);
+        Box::pin(async move {
+            let mut content = Vec::new();
+            file.read_to_end(&mut content).await?;
+            objects.lock().insert(name, content);
+            Ok(())
+        })
+    }
+
+    fn get(&self, name: String) -> BoxFuture<'static, Result<SharedStoreReader, StorageError>> {
+        let found = self.0.lock().get(&name).cloned().ok_or(StorageError::NotFound);
+        Box::pin(async { Ok(Box::new(io::Cursor::new(found?)) as SharedStoreReader) })
+    }
+
+    fn delete(&self, name: String) -> BoxFuture<'static, Result<(), StorageError>> {
+        self.0.lock().remove(&name);
+        Box::pin(async { Ok(()) })
+    }
+}
+
+const CONTENT: &[u8] = b"Give 10 mg";
+
+/// A node of a cluster in which every upload has the same content.
+struct Cluster {
+    storage: Storage,
+    shared: Arc<Memory>,
+    folder: tempfile::TempDir,
+}
+
+impl Cluster {
+    fn new() -> Self {
+        let (folder, shared) = (tempfile::tempdir().unwrap(), Arc::new(Memory::default()));
+        let hashes: MediaHashes =
+            Arc::new(|_| Box::pin(async { Ok(Some(hex::encode(Sha256::digest(CONTENT)))) }));
+        Self { storage: Storage::open(folder.path(), Some(shared.clone()), hashes).unwrap(), shared, folder }
+    }
+
+    async fn with_files(count: u8) -> Self {
+        let cluster = Self::new();
+        for number in 0..count {
+            cluster.storage.put(&key(number), body(&[CONTENT]), 100).await.unwrap();
+        }
+        cluster
+    }
+
+    fn copy(&self, number: u8) -> std::path::PathBuf {
+        self.folder.path().join(name(number))
+    }
+}
+
+fn name(number: u8) -> String {
+    ObjectPath::original(&key(number)).0
+}
+
+#[tokio::test]
+async fn the_cache_keeps_its_limit_but_never_drops_the_only_copy() {
+    let cluster = Cluster::with_files(20).await;
+    cluster.shared.0.lock().remove(&name(0));
+
+    cluster.storage.trim_cache(50).await.unwrap();
+
+    assert!(cluster.copy(0).exists());
+    assert!((0..20).filter(|number| cluster.copy(*number).exists()).count() <= 5);
+    for number in 0..20 {
+        assert_eq!(read(&cluster.storage, &key(number), None).await, CONTENT);
+    }
+}
+
+#[tokio::test]
+async fn a_damaged_copy_is_replaced_by_a_good_one() {
+    let cluster = Cluster::with_files(3).await;
+    for number in [0, 2] {
+        std::fs::write(cluster.copy(number), b"Give 90 mg").unwrap();
+    }
+    for number in [1, 2] {
+        cluster.shared.0.lock().insert(name(number), b"Give 90 mg".to_vec());
+    }
+
+    for number in 0..3 {
+        cluster.storage.verify(&key(number), true).await.unwrap();
+    }
+
+    assert_eq!(std::fs::read(cluster.copy(0)).unwrap(), CONTENT);
+    assert_eq!(cluster.shared.0.lock()[&name(1)], CONTENT);
+    assert_eq!(cluster.storage.lost(), [key(2)]);
+}
+
+#[tokio::test]
+async fn a_move_deletes_only_what_the_new_store_has_intact() {
+    let (cluster, bucket) = (Cluster::with_files(2).await, Arc::new(Memory::default()));
+    cluster.storage.set_buckets(Buckets { current: Some(bucket.clone()), former: Vec::new() });
+    bucket.0.lock().insert(name(1), b"an interrupted attempt".to_vec());
+
+    for number in 0..2 {
+        std::fs::remove_file(cluster.copy(number)).unwrap();
+        assert!(cluster.storage.move_home(&key(number)).await.unwrap());
+        assert!(!cluster.storage.move_home(&key(number)).await.unwrap());
+        assert_eq!(bucket.0.lock()[&name(number)], CONTENT);
+    }
+    assert!(cluster.shared.0.lock().is_empty());
 }

@@ -1,4 +1,8 @@
-//! Which facts have no effect any more. The present tables decide: a fact is spent if none of their rows comes from it.
+//! Which facts have no effect any more. A fact is spent if no row of the tables comes from it, and the log has the
+//! [evidence](super::evidence) of what has ended it.
+//!
+//! A fact without a row and without evidence stays. That is normal if it never had an effect, such as a message to an unknown
+//! device. Otherwise the tables are wrong, and the round stops.
 
 use std::collections::{BTreeMap, HashSet};
 
@@ -8,10 +12,17 @@ use alphorn_model::{
 };
 use rusqlite::Params;
 
+use super::evidence::{self, Ending, Evidence, Halt};
 use crate::{
-    Reader, Result,
+    Reader, StoreError,
+    gaps::NEVER,
     index::{exposure::PASSWORD_LOCK, raw},
 };
+
+type Result<T> = std::result::Result<T, Halt>;
+
+/// More than can be in force.
+const HOLDS_MAX: usize = 100_000;
 
 /// The verdict on a fact. That of a record is the highest of its facts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -30,9 +41,9 @@ impl Verdict {
     }
 }
 
-/// What a round has learnt from earlier records. It has at most one entry for each person and device.
-#[derive(Default)]
+/// What a round has learnt from other records. The sets have at most one entry for each person and device.
 pub(super) struct Rules {
+    pub(super) evidence: Evidence,
     /// People of whom a record had to stay whole. So do their later ones, which can undo what that one did.
     protected: HashSet<String>,
     /// Devices for which the log may have delivered messages. A rebuild needs their acknowledgements.
@@ -40,6 +51,14 @@ pub(super) struct Rules {
 }
 
 impl Rules {
+    pub(super) fn begin(reader: &Reader<'_>) -> crate::Result<Self> {
+        // The table of held people is asked for each record too. If one of the two is damaged, the other still protects them.
+        let protected =
+            reader.holds(false, HOLDS_MAX)?.into_iter().flat_map(|held| held.hold.people).collect();
+
+        Ok(Self { evidence: Evidence::new(reader.compacted()?.0), protected, inboxes: HashSet::new() })
+    }
+
     /// Takes what is used up out of the facts of a record. Returns the verdict, and whether the record has changed.
     pub(super) fn reduce(
         &mut self,
@@ -56,7 +75,10 @@ impl Rules {
             reader,
             user,
             position: Position::new(seq, 0),
+            is_void: record.prev == Some(NEVER),
+            evidence: &mut self.evidence,
             inboxes: &mut self.inboxes,
+            transactions: Vec::new(),
             is_changed: false,
         };
         let sql = "SELECT 1 FROM held_people WHERE user = ?1 UNION ALL SELECT 1 FROM erasures WHERE user = ?1 AND due IS NOT NULL";
@@ -78,6 +100,12 @@ impl Rules {
                 _ => Verdict::Lasting,
             });
         }
+        // Nothing is written before this point, because a search for evidence can pause the examination.
+        let sql =
+            "DELETE FROM to_device_transactions WHERE user = ?1 AND device = ?2 AND id = ?3 AND pos = ?4";
+        for (device, id, position) in examination.transactions {
+            reader.statement(sql)?.execute((user, device, id, position.0)).map_err(StoreError::from)?;
+        }
         Ok((verdict, examination.is_changed))
     }
 }
@@ -90,62 +118,130 @@ struct Examination<'a> {
     reader: &'a Reader<'a>,
     user: &'a str,
     position: Position,
+    /// Whether the record itself says that it has no effect.
+    is_void: bool,
+    evidence: &'a mut Evidence,
     inboxes: &'a mut HashSet<(String, String)>,
+    /// The device, id and position of the transactions that were taken out of the record.
+    transactions: Vec<(String, String, Position)>,
     is_changed: bool,
 }
 
 impl Examination<'_> {
     fn finds(&self, sql: &str, params: impl Params) -> Result<bool> {
-        Ok(self.reader.statement(sql)?.exists(params)?)
+        Ok(self.reader.statement(sql)?.exists(params).map_err(StoreError::from)?)
     }
 
-    fn account(&self, fact: &AccountFact) -> Result<Verdict> {
+    /// Returns true if the log shows that something of a person has ended after this fact, or their whole account has.
+    fn has_ended(&mut self, user: &str, endings: &[Ending<'_>]) -> Result<bool> {
+        Ok(self.is_void || self.evidence.shows(self.reader, user, endings, self.position)?)
+    }
+
+    /// Returns true if the device may not have existed when this fact was written.
+    fn may_have_lacked(&mut self, user: &str, device: &str) -> Result<bool> {
+        let sql = "SELECT 1 FROM devices WHERE user = ?1 AND device = ?2 \
+                   UNION ALL SELECT 1 FROM dehydrated_devices WHERE user = ?1 AND device = ?2";
+
+        Ok(!self.finds(sql, (user, device))? || self.has_ended(user, &[Ending::Absence(device)])?)
+    }
+
+    /// The verdict on a fact without a row and without evidence. It is examined once more, and then stays.
+    const fn unproven(&self) -> Verdict {
+        if self.evidence.is_first_examination(self.position) { Verdict::Needed } else { Verdict::Lasting }
+    }
+
+    fn unexplained(&self, table: &str) -> Halt {
         let seq = self.position.seq();
-        Ok(match fact {
+        let why = format!("table {table} lacks a row of record {seq}, and nothing in the log explains that");
+
+        StoreError::Inconsistent(why).into()
+    }
+
+    fn account(&mut self, fact: &AccountFact) -> Result<Verdict> {
+        match fact {
             // Earlier locks decide whether an identity counts as exposed.
             AccountFact::AccountDataSet { room, kind, .. } if kind != PASSWORD_LOCK => {
-                let room = room.as_ref().map_or("", |room| room.as_str());
-                Verdict::needed_if(self.reader.account_datum_seq(self.user, room, kind)? == seq)
+                self.account_datum(room.as_ref().map_or("", |room| room.as_str()), kind)
             }
-            AccountFact::ReceiptMoved { room, kind, thread, .. } => Verdict::needed_if(self.finds(
-                "SELECT 1 FROM rooms WHERE room_id = ?1 AND (EXISTS (SELECT 1 FROM held_rooms WHERE room = nid) OR EXISTS \
-                 (SELECT 1 FROM receipts WHERE room = nid AND user = ?2 AND kind = ?3 AND thread = ?4 AND seq = ?5))",
-                (room.as_str(), self.user, kind, thread.as_deref().unwrap_or(""), seq),
-            )?),
-            _ => Verdict::Lasting,
-        })
+            AccountFact::ReceiptMoved { room, kind, thread, .. } => {
+                self.receipt(room.as_str(), kind, thread.as_deref().unwrap_or(""))
+            }
+            _ => Ok(Verdict::Lasting),
+        }
+    }
+
+    fn account_datum(&mut self, room: &str, kind: &str) -> Result<Verdict> {
+        let current = self.reader.account_datum_seq(self.user, room, kind)?;
+        if current == self.position.seq() {
+            return Ok(Verdict::Needed);
+        }
+
+        let is_successor = |fact: &Fact| {
+            matches!(fact, Fact::Account(AccountFact::AccountDataSet { room: of, kind: named, .. })
+                if of.as_ref().map_or("", |of| of.as_str()) == room && named == kind)
+        };
+        let is_replaced = current > self.position.seq()
+            && evidence::person_has(self.reader, self.user, current, is_successor)?;
+
+        if is_replaced || self.has_ended(self.user, &[])? {
+            return Ok(Verdict::Spent);
+        }
+        Err(self.unexplained("account_data"))
+    }
+
+    fn receipt(&mut self, room: &str, kind: &str, thread: &str) -> Result<Verdict> {
+        let sql = "SELECT EXISTS (SELECT 1 FROM held_rooms WHERE room = nid), r.seq, r.event_id FROM rooms \
+                   LEFT JOIN receipts r ON r.room = nid AND user = ?2 AND kind = ?3 AND thread = ?4 WHERE room_id = ?1";
+        let row = self.reader.one(sql, (room, self.user, kind, thread), |row| row.try_into())?;
+        let (is_held, current, event_id): (bool, Option<Seq>, Option<String>) = row.unwrap_or_default();
+        if is_held || current == Some(self.position.seq()) {
+            return Ok(Verdict::Needed);
+        }
+
+        // The current receipt can be an earlier record, because receipts never move back.
+        let is_current = |fact: &Fact| {
+            matches!(fact, Fact::Account(AccountFact::ReceiptMoved { room: of, kind: named, thread: within, event, .. })
+                if (of.as_str(), named.as_str(), within.as_deref().unwrap_or("")) == (room, kind, thread)
+                    && Some(event.as_str()) == event_id.as_deref())
+        };
+        let is_spent = match current {
+            Some(current) => evidence::person_has(self.reader, self.user, current, is_current)?,
+            None => evidence::is_erased(self.reader, self.user)? || evidence::is_purged(self.reader, room)?,
+        };
+
+        // A receipt for an unknown event has no row either.
+        Ok(if is_spent || self.is_void { Verdict::Spent } else { self.unproven() })
     }
 
     fn keys(&mut self, fact: &mut KeysFact) -> Result<Verdict> {
-        let (reader, user, pos) = (self.reader, self.user, self.position.0);
+        let (reader, user) = (self.reader, self.user);
         match fact {
             KeysFact::OneTimeKeysUploaded { device, keys } => {
-                let sql = "SELECT id FROM one_time_keys WHERE user = ?1 AND device = ?2 AND pos = ?3";
-                Ok(self.retain(keys, &reader.all(sql, (user, &*device, pos), |row| row.get(0))?))
+                self.retain(keys, |this, id| this.keeps_one_time_key(device, id))
             }
             // The round has taken the key out of its upload.
-            KeysFact::OneTimeKeyClaimed { .. } => Ok(Verdict::Spent),
-            KeysFact::FallbackKeysUploaded { device, keys } => {
-                let sql = "SELECT id FROM fallback_keys WHERE user = ?1 AND device = ?2";
-                Ok(self.retain(keys, &reader.all(sql, (user, &*device), |row| row.get(0))?))
+            KeysFact::OneTimeKeyClaimed { device, key } => {
+                self.evidence.forget(user, Ending::Claim(device, key), self.position);
+                Ok(Verdict::Spent)
             }
-            KeysFact::FallbackKeyUsed { device, algorithm } => Ok(Verdict::needed_if(
-                reader.fallback_key(user, device, algorithm)?.is_some_and(|key| key.used),
-            )),
-            KeysFact::DehydratedDeviceSet { device: Some(device), data: Some(data) } => {
-                if self.finds(
-                    "SELECT 1 FROM dehydrated_devices WHERE user = ?1 AND device = ?2",
-                    (user, &*device),
-                )? {
+            KeysFact::FallbackKeysUploaded { device, keys } => self.retain(keys, |this, id| {
+                let sql = "SELECT 1 FROM fallback_keys WHERE user = ?1 AND device = ?2 AND id = ?3";
+                let endings = [Ending::Fallback(device, evidence::algorithm_of(id)), Ending::Device(device)];
+                Ok(this.finds(sql, (user, &*device, id))? || !this.has_ended(user, &endings)?)
+            }),
+            KeysFact::FallbackKeyUsed { device, algorithm } => {
+                if reader.fallback_key(user, device, algorithm)?.is_some_and(|key| key.used) {
                     return Ok(Verdict::Needed);
                 }
-                self.is_changed |= std::mem::replace(data, raw("{}".to_owned())?).get() != "{}";
-                Ok(Verdict::Lasting)
+                let endings = [Ending::Fallback(device, algorithm), Ending::Device(device)];
+                Ok(if self.has_ended(user, &endings)? { Verdict::Spent } else { self.unproven() })
+            }
+            KeysFact::DehydratedDeviceSet { device: Some(device), data: Some(data) } => {
+                self.dehydrated_device(device, data)
             }
             KeysFact::ToDeviceSent { transaction, messages } => {
                 if let Some((device, id)) = transaction.take() {
-                    let sql = "DELETE FROM to_device_transactions WHERE user = ?1 AND device = ?2 AND id = ?3 AND pos = ?4";
-                    reader.statement(sql)?.execute((user, device, id, pos))?;
+                    self.transactions.push((device, id, self.position));
                     self.is_changed = true;
                 }
                 self.messages(messages)
@@ -157,17 +253,67 @@ impl Examination<'_> {
         }
     }
 
-    fn retain(&mut self, keys: &mut BTreeMap<String, RawJson>, unused: &[String]) -> Verdict {
-        let count = keys.len();
-        keys.retain(|id, _| unused.contains(id));
-        self.is_changed |= keys.len() < count;
-        Verdict::needed_if(!keys.is_empty())
+    fn retain(
+        &mut self,
+        keys: &mut BTreeMap<String, RawJson>,
+        mut keeps: impl FnMut(&mut Self, &str) -> Result<bool>,
+    ) -> Result<Verdict> {
+        for (id, key) in std::mem::take(keys) {
+            if keeps(self, &id)? {
+                keys.insert(id, key);
+            } else {
+                self.is_changed = true;
+            }
+        }
+
+        Ok(Verdict::needed_if(!keys.is_empty()))
+    }
+
+    fn keeps_one_time_key(&mut self, device: &str, id: &str) -> Result<bool> {
+        let sql =
+            "SELECT pos FROM one_time_keys WHERE user = ?1 AND device = ?2 AND algorithm = ?3 AND id = ?4";
+        let key = (self.user, device, evidence::algorithm_of(id), id);
+        let uploaded_at = self.reader.one(sql, key, |row| row.get(0).map(Position))?;
+        if uploaded_at == Some(self.position) {
+            return Ok(true);
+        }
+
+        if evidence::were_keys_dropped_after(self.reader, self.position.seq())?
+            || self.has_ended(self.user, &[Ending::Claim(device, id), Ending::Device(device)])?
+        {
+            return Ok(false);
+        }
+
+        // A repeated upload has no row of its own.
+        if uploaded_at.is_some() || self.may_have_lacked(self.user, device)? {
+            return Ok(true);
+        }
+        Err(self.unexplained("one_time_keys"))
+    }
+
+    fn dehydrated_device(&mut self, device: &str, data: &mut RawJson) -> Result<Verdict> {
+        if self
+            .finds("SELECT 1 FROM dehydrated_devices WHERE user = ?1 AND device = ?2", (self.user, device))?
+        {
+            return Ok(Verdict::Needed);
+        }
+
+        if !self.has_ended(self.user, &[Ending::DehydratedDevice])? {
+            return Err(self.unexplained("dehydrated_devices"));
+        }
+        if !self.is_void {
+            self.evidence.name_dehydrated_device(self.user, device, self.position);
+        }
+
+        self.is_changed |= std::mem::replace(data, raw("{}".to_owned())?).get() != "{}";
+        Ok(Verdict::Lasting)
     }
 
     fn messages(&mut self, messages: &mut Vec<ToDeviceMessage>) -> Result<Verdict> {
         let sql = "SELECT EXISTS (SELECT 1 FROM to_device WHERE user = ?1 AND device = ?2 AND pos = ?3), \
                    EXISTS (SELECT 1 FROM overflowed_inboxes WHERE user = ?1 AND device = ?2)";
         let mut remaining = Vec::new();
+        let mut verdict = Verdict::Spent;
         for message in &*messages {
             let inbox = (message.user.as_str(), &message.device, self.position.0);
             let (waits, has_overflowed): (bool, bool) =
@@ -179,10 +325,29 @@ impl Examination<'_> {
             }
             // Which messages a full inbox has dropped depends on all that it had.
             self.inboxes.extend(has_overflowed.then(|| inbox_of(message)));
-            remaining.extend((waits || has_overflowed).then(|| message.clone()));
+            let own =
+                if waits || has_overflowed { Verdict::Needed } else { self.message_without_row(message)? };
+            remaining.extend((own != Verdict::Spent).then(|| message.clone()));
+            verdict = verdict.max(own);
         }
         self.is_changed |= remaining.len() < messages.len();
         *messages = remaining;
-        Ok(Verdict::needed_if(!messages.is_empty()))
+        Ok(verdict)
+    }
+
+    fn message_without_row(
+        &mut self,
+        ToDeviceMessage { user, device, .. }: &ToDeviceMessage,
+    ) -> Result<Verdict> {
+        if self.has_ended(user.as_str(), &[Ending::Delivery(device), Ending::Device(device)])?
+            || evidence::is_erased(self.reader, self.user)?
+        {
+            return Ok(Verdict::Spent);
+        }
+
+        if self.may_have_lacked(user.as_str(), device)? {
+            return Ok(self.unproven());
+        }
+        Err(self.unexplained("to_device"))
     }
 }

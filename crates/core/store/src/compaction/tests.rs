@@ -1,5 +1,7 @@
 //! A log that is compacted at any points has the tables and the digest of the whole one, also after a rebuild or a copy.
 
+mod every_page;
+
 use std::path::PathBuf;
 
 use alphorn_model::{LogEntry, RecordSink as _};
@@ -197,7 +199,7 @@ impl Pair {
             (76, 3) => self.hold(self.messages, &json!({ "name": "x", "rooms": [ROOM] })),
             (76, 4) => self.erase(user),
             (76, 5) => self.on_server(
-                &json!({ "log": { "epoch_began": { "epoch": number, "site": "", "records_lost": true } } }),
+                &json!({ "log": { "epoch_began": { "epoch": self.last(), "site": "", "records_lost": true } } }),
             ),
             (76, _) => self.join("@far:there.test"),
             (77, _) => (0..=self.messages).for_each(|id| {
@@ -258,8 +260,8 @@ impl Pair {
         maintenance::rebase_at(&path).unwrap();
         maintenance::set_cluster_at(&path, Some("new")).unwrap();
         assert_eq!(maintenance::snapshot_digest(&path).unwrap(), (self.last(), digest));
-        maintenance::rebuild_at(&path, |_, _| {}).unwrap();
-        self.assert_equals_whole("compacted");
+        maintenance::copy_verified(&path, &self.path("rebuilt"), None).unwrap();
+        self.assert_equals_whole("rebuilt");
     }
 
     /// Adds messages that are read and keys that are delivered.
@@ -279,7 +281,7 @@ proptest! {
 
     #[test]
     fn random_histories_keep_their_tables(actions in prop::collection::vec((0..100_u8, 0..3_usize, 0..256_usize, 0..256_usize), 50..600)) {
-        let mut pair = Pair::new(FOURTH);
+        let mut pair = Pair::new(FOURTH + actions.len() as u32 % 2);
         for part in actions.chunks(150) {
             part.iter().for_each(|action| pair.act(*action));
             pair.verify();
@@ -359,4 +361,36 @@ fn a_backup_leaves_out_the_freed_space() {
     maintenance::backup(&pair.path("compacted"), &pair.path("backup")).unwrap();
     assert!(pair.path("backup").metadata().unwrap().len() < 2_000_000);
     pair.assert_equals_whole("backup");
+}
+
+#[test]
+fn a_row_that_is_lost_stops_the_round_and_is_rebuilt() {
+    for table in ["account_data", "to_device", "one_time_keys", "dehydrated_devices"] {
+        let mut pair = Pair::new(FOURTH);
+        for kind in [3, 11, 16] {
+            pair.of(USERS[2], &json!([pair.fact(kind, 0)]));
+        }
+        pair.of(USERS[1], &json!([pair.sent(2, "waits")]));
+        pair.work(3);
+
+        let path = pair.path("compacted");
+        assert!(Connection::open(&path).unwrap().execute(&format!("DELETE FROM {table}"), []).unwrap() > 0);
+        let mut round = pair.nodes[0].0.compaction(ALL).unwrap().unwrap();
+        let failure = std::iter::repeat_with(|| round.step(1)).find(|step| !matches!(step, Ok(true)));
+        assert!(failure.unwrap().unwrap_err().to_string().contains("nothing in the log explains"), "{table}");
+
+        pair.nodes[0].1.rebuild(|_, _| {}).unwrap();
+        pair.assert_equals_whole("compacted");
+    }
+}
+
+#[test]
+fn a_receipt_stays_unless_the_log_has_its_successor() {
+    let mut pair = Pair::new(FOURTH);
+    pair.work(3);
+    Connection::open(pair.path("compacted")).unwrap().execute("DELETE FROM receipts", []).unwrap();
+
+    pair.compact(ALL);
+    pair.nodes[0].1.rebuild(|_, _| {}).unwrap();
+    pair.assert_equals_whole("compacted");
 }

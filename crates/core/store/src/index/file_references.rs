@@ -11,6 +11,11 @@ use super::timeline::Head;
 /// otherwise be deleted too early.
 const FILES_PER_EVENT_MAX: usize = 8_000;
 
+pub(super) const ENCRYPTED: &str = "m.room.encrypted";
+
+/// The field next to the ciphertext in which a client lists the files that it has uploaded for an encrypted message.
+const DECLARED_FILES: &str = "io.alphorn.files";
+
 /// Returns the files to which an event refers. Membership events are left out, because most of them contain the avatar
 /// of the user's profile.
 pub(super) fn files(kind: &str, content: &str) -> BTreeSet<String> {
@@ -46,6 +51,11 @@ pub(super) fn attachments(kind: &str, content: &str) -> BTreeSet<String> {
             collect_files(&part["url"], &mut found);
             collect_files(&part["info"]["thumbnail_url"], &mut found);
         }
+    }
+    if kind == ENCRYPTED
+        && let Ok(content) = serde_json::from_str::<Value>(content)
+    {
+        collect_files(&content[DECLARED_FILES], &mut found);
     }
     found
 }

@@ -1,10 +1,10 @@
 //! Media: the metadata of uploaded files, and which events refer to them. The contents are in the media storage.
 
-use alphorn_model::{Position, fact::MediaFact};
+use alphorn_model::{Position, fact::MediaFact, feature_level::FIFTH};
 
 use super::{
     Write,
-    file_references::{attachments, avatar_of, files},
+    file_references::{ENCRYPTED, attachments, avatar_of, files},
     timeline::Head,
 };
 use crate::{Reader, Result};
@@ -108,6 +108,13 @@ impl Reader<'_> {
     pub fn hash_of_object(&self, object: &str) -> Result<Option<String>> {
         let sql = "SELECT sha256 FROM media INDEXED BY media_by_object WHERE object = ?1 LIMIT 1";
         Ok(self.one(sql, [object], |row| row.get::<_, Option<String>>(0))?.flatten())
+    }
+
+    /// Returns the id of the file with this key in the media storage.
+    pub fn media_of_object(&self, object: &str) -> Result<Option<String>> {
+        self.one("SELECT id FROM media INDEXED BY media_by_object WHERE object = ?1", [object], |row| {
+            row.get(0)
+        })
     }
 
     /// Returns true if any file has this key in the media storage.
@@ -393,7 +400,13 @@ fn count_deleted_message(write: &Write<'_>, event_id: &str, step: i64) -> Result
     }
     let Some(event) = write.reader().event_of_graph(event_id)? else { return Ok(()) };
     let Ok(event) = serde_json::from_str::<Event<'_>>(event.pdu.get()) else { return Ok(()) };
-    for media in attachments(&event.kind, event.content.get()) {
+    let files = attachments(&event.kind, event.content.get());
+    // Earlier releases do not count the files of encrypted messages.
+    let sql = "SELECT 1 FROM feature_levels WHERE level >= ?1";
+    if event.kind == ENCRYPTED && !files.is_empty() && !write.reader().statement(sql)?.exists([FIFTH])? {
+        return Ok(());
+    }
+    for media in files {
         if let Some((_, id)) = media.split_once('/').filter(|_| is_local(&media, &event.sender)) {
             write.run(
                 "UPDATE media SET let_go = max(let_go + ?3, 0) WHERE id = ?1 AND user = ?2",

@@ -14,7 +14,7 @@ use rusqlite::{Connection, Row};
 use serde_json::Value;
 
 use super::{Write, retention, search};
-use crate::{Reader, Result, StoreError, body::Body};
+use crate::{Reader, Result, StoreError};
 
 /// A fact in the file of a person.
 #[derive(Debug, Clone, Copy)]
@@ -150,9 +150,9 @@ impl Reader<'_> {
 
     /// Returns a record as JSON, and its size in bytes. It is never read from the cache, which can have erased content.
     pub fn record_json(&self, seq: Seq) -> Result<(Value, usize)> {
-        let body =
-            self.one("SELECT body FROM log WHERE seq = ?1", [seq], |row| Ok(row.get::<_, Body>(0)?.0))?;
+        let body = self.stored_body(seq)?;
         let body = body.ok_or_else(|| StoreError::Inconsistent(format!("record {seq} is missing")))?;
+        let body = self.json_of(seq, &body)?;
         Ok((retention::parse_record(seq, &body)?, body.len()))
     }
 

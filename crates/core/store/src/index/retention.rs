@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use alphorn_model::{Position, Seq, TimestampMs, json};
-use rusqlite::{Connection, OptionalExtension as _};
+use rusqlite::Connection;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 use sha2::{Digest as _, Sha256};
@@ -16,7 +16,7 @@ use super::{
     Write, classes, holds, media, relations, search, sticky_events,
     timeline::{WITHDRAWN, mark},
 };
-use crate::{Reader, Result, StoreError, body::Body, markers::Kind, query_cache::QueryKey};
+use crate::{Reader, Result, StoreError, body::BodyFormat, markers::Kind, query_cache::QueryKey};
 
 /// The types of the state event with a room's retention. The stable name has priority.
 const EVENT_TYPES: [&str; 2] = ["m.room.retention", "org.matrix.msc1763.retention"];
@@ -380,11 +380,8 @@ pub(crate) fn rewrite_record(
     seq: Seq,
     change: impl FnOnce(&mut Value) -> bool,
 ) -> Result<()> {
-    let body = connection
-        .prepare_cached("SELECT body FROM log WHERE seq = ?1")?
-        .query_row([seq], |row| Ok(row.get::<_, Body>(0)?.0))
-        .optional()?;
-    let Some(body) = body else { return Ok(()) };
+    let Some(stored) = Reader::new(connection, None).stored_body(seq)? else { return Ok(()) };
+    let body = stored.json(seq)?;
     let broken = |error: serde_json::Error| StoreError::Record { seq, why: error.to_string() };
     let mut record = parse_record(seq, &body)?;
     // If the log is applied again, the contents are already removed.
@@ -393,7 +390,10 @@ pub(crate) fn rewrite_record(
     }
     let hash: [u8; 32] = Sha256::digest(&body).into();
     connection.prepare_cached("INSERT OR IGNORE INTO spent VALUES (?1, ?2)")?.execute((seq, hash))?;
-    let body = serde_json::to_vec(&record).map_err(broken)?;
+    // During a rebuild, the level can still be that of an earlier time.
+    let mut format = BodyFormat::of_log(connection)?;
+    format.has_checksum |= stored.has_checksum();
+    let body = format.body(seq, &serde_json::to_vec(&record).map_err(broken)?);
     connection.prepare_cached("UPDATE log SET body = ?2 WHERE seq = ?1")?.execute((seq, body))?;
     Ok(())
 }

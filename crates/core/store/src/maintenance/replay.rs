@@ -2,13 +2,13 @@
 
 use std::path::Path;
 
-use alphorn_model::{Digest, Seq};
+use alphorn_model::{Digest, Fact, Seq, fact::RoomFact};
 use sha2::{Digest as _, Sha256};
 
 use crate::{
     Reader, Result, StoreError,
-    apply::replay,
-    body::Body,
+    apply::{precondition_holds, replay},
+    body::BodyFormat,
     connection::{open_for_maintenance, open_reader},
     digest::{DIGEST, digest_of},
     horizon::chain_hash,
@@ -63,8 +63,9 @@ impl Reader<'_> {
         while bytes < bytes_max
             && let Some(row) = rows.next()?
         {
+            let seq = row.get(0)?;
             let record =
-                RawRecord { seq: row.get(0)?, body: row.get::<_, Body>(1)?.0, original_hash: row.get(2)? };
+                RawRecord { seq, body: self.json_of(seq, &row.get(1)?)?, original_hash: row.get(2)? };
             bytes += record.body.len();
             records.push(record);
         }
@@ -83,15 +84,22 @@ pub fn append_at(path: &Path, records: &[RawRecord]) -> Result<()> {
     let last = Reader::new(&connection, None).applied()?;
     connection.execute_batch("BEGIN IMMEDIATE")?;
     connection.execute("DELETE FROM meta WHERE key = ?1", [DIGEST])?;
+    let mut format = BodyFormat::of_log(&connection)?;
     for (expected, RawRecord { seq, body, original_hash }) in (last + 1..).zip(records) {
         if *seq != expected {
             return Err(StoreError::Record { seq: *seq, why: format!("expected record {expected}") });
         }
-        connection.prepare_cached("INSERT INTO log VALUES (?1, ?2)")?.execute((seq, body))?;
+        let record = decode(*seq, body)?;
+        if !format.has_checksum && precondition_holds(&connection, *seq, &record)? {
+            format.follow(&record);
+        }
+        connection
+            .prepare_cached("INSERT INTO log VALUES (?1, ?2)")?
+            .execute((seq, format.body(*seq, body)))?;
         if let Some(hash) = original_hash {
             connection.prepare_cached("INSERT INTO spent VALUES (?1, ?2)")?.execute((seq, hash))?;
         }
-        replay(&connection, *seq, &decode(*seq, body)?)?;
+        replay(&connection, *seq, &record)?;
     }
     Ok(connection.execute_batch("COMMIT")?)
 }
@@ -102,4 +110,27 @@ pub fn append_at(path: &Path, records: &[RawRecord]) -> Result<()> {
 /// If the database fails.
 pub fn digest_at(path: &Path) -> Result<Digest> {
     digest_of(&open_reader(path)?, drop)
+}
+
+/// Counts the messages among these records that are shown, although their content was removed.
+///
+/// # Errors
+/// If the database fails.
+pub fn count_emptied_at(path: &Path, rewritten: &[Seq]) -> Result<u64> {
+    let connection = open_reader(path)?;
+    let reader = Reader::new(&connection, None);
+    let sql = "SELECT 1 FROM events e JOIN timeline t ON t.room = e.room AND t.pos = e.pos \
+               WHERE e.event_id = ?1 AND t.redacted = 0";
+
+    let mut count = 0;
+    for seq in rewritten {
+        let Some(record) = reader.record(*seq)? else { continue };
+        for fact in &record.facts {
+            if let Fact::Room(RoomFact::Event(event)) = fact {
+                count += u64::from(reader.statement(sql)?.exists([event.event_id.as_str()])?);
+            }
+        }
+    }
+
+    Ok(count)
 }

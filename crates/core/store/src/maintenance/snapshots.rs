@@ -3,7 +3,6 @@
 use std::path::Path;
 
 use alphorn_model::{Digest, Seq};
-use rusqlite::ErrorCode;
 
 use super::remove_database;
 use crate::{
@@ -13,6 +12,9 @@ use crate::{
     initial_load,
     progress::{Reporter, Task},
 };
+
+/// The latest records that a quick check reads.
+const PROBED_RECORDS: Seq = 16_384;
 
 /// The result of a quick check of a database.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -33,21 +35,27 @@ pub fn probe_database(path: &Path) -> DatabaseProbe {
     if !path.exists() {
         return DatabaseProbe::Absent;
     }
-    let probe = || {
+    let probe = || -> Result<Seq> {
         let connection = open_reader(path)?;
         // An empty file is an empty database without tables.
         let tables: u64 =
             connection
                 .query_row("SELECT count(*) FROM sqlite_master WHERE name = 'log'", [], |row| row.get(0))?;
-        if tables == 0 { Ok(0) } else { Reader::new(&connection, None).applied() }
+        if tables == 0 {
+            return Ok(0);
+        }
+        // A node reads these records when it starts.
+        let reader = Reader::new(&connection, None);
+        let applied = reader.applied()?;
+        reader.compacted()?;
+        for seq in applied.saturating_sub(PROBED_RECORDS)..=applied {
+            reader.stored_body(seq)?.map(|body| body.json(seq)).transpose()?;
+        }
+        Ok(applied)
     };
     match probe() {
         Ok(applied) => DatabaseProbe::Readable(applied),
-        Err(StoreError::Sqlite(rusqlite::Error::SqliteFailure(failure, message)))
-            if matches!(failure.code, ErrorCode::DatabaseCorrupt | ErrorCode::NotADatabase) =>
-        {
-            DatabaseProbe::Damaged(message.unwrap_or_else(|| failure.to_string()))
-        }
+        Err(error) if error.is_damage() => DatabaseProbe::Damaged(error.to_string()),
         Err(_) => DatabaseProbe::Unreadable,
     }
 }

@@ -16,7 +16,8 @@ pub(super) fn recent(connection: &Connection, after: Seq) -> Result<Vec<(Seq, Re
         connection.prepare("SELECT seq, body FROM log WHERE seq > ?1 AND seq NOT IN voids ORDER BY seq")?;
     let mut rows = statement.query([after])?;
     while let Some(row) = rows.next()? {
-        let (seq, body) = (row.get(0)?, row.get::<_, Body>(1)?.0);
+        let seq = row.get(0)?;
+        let body = row.get::<_, Body>(1)?.json(seq)?;
         let head: Head = serde_json::from_slice(&body)
             .map_err(|error| StoreError::Record { seq, why: error.to_string() })?;
         found.push((seq, head.id));

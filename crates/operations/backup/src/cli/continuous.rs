@@ -1,5 +1,7 @@
 //! `alphorn backup start|plan|status|stop|resume|unmute`: the commands of continuous backups that the running server executes.
 
+pub(crate) mod archives;
+mod fetch;
 pub(crate) mod restore;
 
 use std::io::Write as _;
@@ -17,11 +19,12 @@ use alphorn_model::alert::Language;
 use alphorn_model::{ErrorCode, SystemEntropy};
 use alphorn_object_storage::arguments::{absolute, s3_access};
 use anyhow::Context as _;
-use restore::{list, rehearse};
+use archives::{list, rehearse};
 use serde::{Serialize, de::DeserializeOwned};
 
 use crate::cli::{BackupCommand, PlanOptions, copy};
 use crate::first_plan::{MOUNT_POINT, RecoverySheet};
+use crate::inspection::Depth;
 use crate::start::{BackupRequest, CONTROL_PATH, SHEET_PATH};
 use crate::{Alarm, KeyFile, NewKeys, PlanRequest, Status};
 
@@ -33,6 +36,11 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Sends a request to the running server, and returns the status of backups.
 pub(crate) fn request(config: &Config, request: &BackupRequest) -> anyhow::Result<Status> {
     post(config, CONTROL_PATH, request)
+}
+
+/// Lets the server look at the target, and returns the status. During an upgrade, the server may be too old for that.
+pub(crate) fn inspected(config: &Config, depth: Depth) -> anyhow::Result<Status> {
+    request(config, &BackupRequest::Inspect(depth)).or_else(|_| request(config, &BackupRequest::Status))
 }
 
 fn post<T: DeserializeOwned>(config: &Config, path: &str, request: &impl Serialize) -> anyhow::Result<T> {
@@ -72,13 +80,13 @@ pub(crate) fn continuous(config: &Config, output: Output, command: &BackupComman
         }
         BackupCommand::Plan(options) => plan(config, output, options),
         BackupCommand::Status { wait } => {
-            let mut status =
-                request(config, if *wait { &BackupRequest::Hurry } else { &BackupRequest::Status })?;
-            if *wait {
-                status = wait_for(config, status)?;
-            }
+            let status = if *wait { wait_for(config)? } else { inspected(config, Depth::Quick)? };
             print(&status, &describe(&status))?;
             anyhow::ensure!(status.alarms.is_empty(), "the backups need attention");
+            anyhow::ensure!(
+                !*wait || status.unreachable.is_none(),
+                "this machine cannot confirm that the target has the backup"
+            );
             Ok(())
         }
         BackupCommand::Stop => print(
@@ -97,6 +105,7 @@ pub(crate) fn continuous(config: &Config, output: Output, command: &BackupComman
             let text = "The server now sends notifications and connects to other systems.\n";
             print(&status, &(text.to_owned() + &next.unwrap_or_default()))
         }
+        BackupCommand::Fetch { key, from } => fetch::fetch(config, output, key.as_deref(), from.as_deref()),
         BackupCommand::List(access) => list(output, access),
         BackupCommand::Rehearse { access, at, work_dir } => rehearse(output, access, *at, work_dir),
     }
@@ -154,7 +163,20 @@ fn write_secret(path: &Path, text: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn wait_for(config: &Config, mut status: Status) -> anyhow::Result<Status> {
+/// Waits until the target has everything that was written so far.
+fn wait_for(config: &Config) -> anyhow::Result<Status> {
+    let written = wait_until_written(config)?;
+    if written.alarms.contains(&Alarm::Stalled) {
+        return Ok(written);
+    }
+
+    // If the target has lost something, the server begins anew.
+    let status = inspected(config, Depth::Thorough)?;
+    if status.complete { Ok(status) } else { wait_until_written(config) }
+}
+
+fn wait_until_written(config: &Config) -> anyhow::Result<Status> {
+    let mut status = request(config, &BackupRequest::Hurry)?;
     let (last_record, mut reported) = (status.last_record, Vec::new());
     while !(status.complete && status.records >= last_record || status.alarms.contains(&Alarm::Stalled)) {
         anyhow::ensure!(status.plan.is_some(), "there is no plan: run `alphorn backup start`");
@@ -272,7 +294,14 @@ fn describe(status: &Status) -> String {
                 ),
             ),
             ("lock", lock.to_owned()),
-            ("backup", if status.complete { lag } else { "not complete yet".to_owned() }),
+            (
+                "backup",
+                match (status.complete, &status.unreachable) {
+                    (_, Some(_)) => "not confirmed".to_owned(),
+                    (true, None) => lag,
+                    (false, None) => "not complete yet".to_owned(),
+                },
+            ),
             ("earliest", time(status.earliest_at_ms.map(|at| at + 999))),
             ("last snapshot", time(status.last_snapshot_at_ms)),
             ("last segment", time(status.last_segment_at_ms)),
@@ -293,7 +322,9 @@ fn describe(status: &Status) -> String {
     } else {
         lines.push(("plan", "none; `alphorn backup start` starts continuous backups".to_owned()));
     }
-    lines.extend(status.errors.iter().map(|error| ("error", error.clone())));
+    lines.extend(status.file_restore.iter().map(|progress| ("files", progress.to_string())));
+    let unreachable = status.unreachable.iter().filter(|_| status.errors.is_empty());
+    lines.extend(status.errors.iter().chain(unreachable).map(|error| ("error", error.clone())));
     lines.extend(status.alarms.iter().map(|alarm| ("ALARM", alarm.title(Language::En).to_owned())));
     lines.iter().map(|(name, text)| format!("{name:<15} {text}\n")).collect()
 }

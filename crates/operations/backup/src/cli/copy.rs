@@ -14,6 +14,7 @@ use alphorn_host::progress::Progress;
 use alphorn_host::{cluster, data_dir, installed};
 use alphorn_log::jetstream::Cluster;
 use alphorn_maintenance::archive::{FORMAT, FileEntry, MANIFEST, Manifest};
+use alphorn_maintenance::files::FileStore;
 use alphorn_maintenance::{archive, store};
 use alphorn_model::{Clock as _, Seq, ServerName, SystemClock, TimestampMs};
 use alphorn_store::maintenance;
@@ -72,6 +73,7 @@ pub(crate) fn backup(config: &Config, output: Output, dir: &Path) -> anyhow::Res
     // Media are copied after the database, when all files that it refers to exist.
     let copied = dir.join(DATABASE);
     maintenance::backup(&database, &copied).context("cannot copy the database")?;
+    let verified = maintenance::verify_log_at(&copied, None);
     let records = maintenance::last_record_at(&copied).context("cannot read the copied database")?;
     files.insert(DATABASE.to_owned(), archive::measure(&copied).context("cannot read the copied database")?);
     copy_all(root, dir, output, &mut files)?;
@@ -84,7 +86,17 @@ pub(crate) fn backup(config: &Config, output: Output, dir: &Path) -> anyhow::Res
         files,
     };
     write_file(&dir.join(MANIFEST), &serde_json::to_vec_pretty(&manifest)?, 0o600)?;
+    // Even a copy of a damaged database may help with a repair, but it must not count.
+    verified.with_context(|| {
+        format!("the copy in {} is no valid backup: run `alphorn store check`", dir.display())
+    })?;
     remember_time(root, manifest.made_at_ms);
+    let bucket = FileStore::at(&copied).ok().and_then(|store| store.location().map(str::to_owned));
+    if let Some(place) = bucket.or_else(|| cluster::is_node(config).then(|| "the cluster".to_owned())) {
+        eprintln!(
+            "warning: uploaded files live in {place}, and this copy has only those that this machine has cached"
+        );
+    }
     if cluster::is_node(config) {
         report_to_cluster(config, &manifest.server_name, manifest.records);
     }

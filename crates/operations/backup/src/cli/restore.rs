@@ -124,6 +124,8 @@ fn fill(dir: &Path, root: &Path, manifest: &Manifest, output: Output, appends: b
     copied?;
     refuse_damage(damage)?;
     let database = root.join(DATABASE);
+    maintenance::verify_log_at(&database, None)
+        .context("the database was damaged when it was copied: use an earlier copy")?;
     anyhow::ensure!(
         !appends || maintenance::cluster_at(&database)?.is_none(),
         "--mute and --erasures are not possible with the copy of a cluster's node, whose log is elsewhere"

@@ -6,13 +6,14 @@ const START: &str = "alphorn backup start";
 const STATUS: &str = "alphorn backup status";
 
 /// Commands, and words that people take for one, each with the command that they mean.
-const WORDS: [(&str, &str); 20] = [
+const WORDS: [(&str, &str); 21] = [
     ("status", STATUS),
     ("start", START),
     ("stop", "alphorn backup stop"),
     ("plan", "alphorn backup plan"),
     ("list", "alphorn backup list"),
     ("rehearse", "alphorn backup rehearse"),
+    ("fetch", "alphorn backup fetch"),
     ("resume", "alphorn backup resume"),
     ("unmute", "alphorn backup unmute"),
     ("copy", "alphorn backup copy DIR"),

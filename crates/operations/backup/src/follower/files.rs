@@ -103,7 +103,7 @@ impl Follower {
         Ok(())
     }
 
-    /// Returns false if the server should have the file, and does not.
+    /// Returns false if the server should have the file, and has lost or damaged it.
     async fn write_file(&self, object: &str, size_bytes: u64) -> Result<bool> {
         let Ok(key) = BlobKey::parse(object) else { return Ok(true) };
         let (lock, parts) = (self.lock().await?, parts_of(size_bytes));
@@ -115,8 +115,13 @@ impl Follower {
             return Ok(true);
         }
         let unreadable = |error| BackupError::impossible(format!("cannot read the file {object}: {error}"));
-        let mut stream = match self.backups.storage.read(&key, None).await {
-            Err(StorageError::NotFound) => return self.note_if_deleted(object).await,
+        let name = object.to_owned();
+        let Some(sha256) = self.engine().read(move |reader| Ok(reader.hash_of_object(&name)?)).await? else {
+            return self.note_if_deleted(object).await;
+        };
+        let mut stream = match self.backups.storage.read_verified(&key, None, &sha256).await {
+            Err(StorageError::NotFound | StorageError::Damaged) => return self.note_if_deleted(object).await,
+            Ok(read) if read.size_bytes != size_bytes => return Ok(false),
             read => read.map_err(unreadable)?.stream,
         };
         let mut buffer = Vec::new();
@@ -124,6 +129,13 @@ impl Follower {
             while buffer.len() < PART_BYTES
                 && let Some(piece) = stream.next().await
             {
+                // The parts so far may have the damage, and must not be continued later.
+                if matches!(piece, Err(StorageError::Damaged)) {
+                    for written in stored..number {
+                        self.target.delete(&file_part(object, &self.key_id, written)).await?;
+                    }
+                    return Ok(false);
+                }
                 buffer.extend_from_slice(&piece.map_err(unreadable)?);
             }
             let rest = buffer.split_off(buffer.len().min(PART_BYTES));

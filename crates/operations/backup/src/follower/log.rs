@@ -71,6 +71,7 @@ impl Follower {
         self.target.put(&name, object, self.lock().await?).await?;
         let mut state = self.state.lock();
         (state.log, state.segment_at_ms, state.identity) = (Some(end), Some(now), identity);
+        state.last_segment = Some(name);
         Ok(Next::now_if(covered_ms.is_some()))
     }
 }

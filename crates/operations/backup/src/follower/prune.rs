@@ -7,12 +7,14 @@ use bytes::Bytes;
 
 use super::{Follower, Next};
 use crate::{
-    error::{BackupError, Result},
+    error::{BackupError, Result, blocking},
+    history,
     names::{
         FILES, PARTS, PROBES, REMOVED, SEGMENTS, SNAPSHOTS, SegmentName, SnapshotName, file_path, parse_file,
         time_of,
     },
     plan::Plan,
+    report::Report,
     state::State,
     time::{CLOCK_ERROR_MS, DAY_MS, HOUR_MS},
 };
@@ -21,8 +23,20 @@ use crate::{
 const INTERVAL_MS: TimestampMs = DAY_MS - HOUR_MS;
 
 /// Returns the snapshots that are deleted now. These are at most those of one day, so that a wrong clock cannot delete
-/// all history at once, and never the one that was written last.
-fn expired(snapshots: &[SnapshotName], plan: &Plan, state: &State, now: TimestampMs) -> Vec<SnapshotName> {
+/// all history at once. The one that was written last stays, and so does the one that the last successful rehearsal restored.
+fn expired(
+    snapshots: &[SnapshotName],
+    proof: Option<&Report>,
+    plan: &Plan,
+    state: &State,
+    now: TimestampMs,
+) -> Vec<SnapshotName> {
+    let proven = snapshots.iter().rfind(|one| {
+        proof.is_some_and(|proof| {
+            proof.chain.as_ref() == Some(&one.chain) && Some(one.at_ms) <= proof.restored_to_ms
+        })
+    });
+    let candidates = || snapshots.iter().filter(|one| Some(*one) != proven);
     let is_past = |snapshot: &SnapshotName| snapshot.at_ms <= now + CLOCK_ERROR_MS;
     // One that a wrong clock has dated in the future goes together with its successor.
     let written_at = |one: &SnapshotName| {
@@ -33,13 +47,13 @@ fn expired(snapshots: &[SnapshotName], plan: &Plan, state: &State, now: Timestam
         let successor = snapshots.iter().filter(follows).map(|other| other.at_ms).min();
         successor.filter(|_| !is_past(one)).unwrap_or(one.at_ms)
     };
-    let limit = snapshots.iter().map(written_at).min().unwrap_or(0).saturating_add(DAY_MS);
+    let limit = candidates().map(written_at).min().unwrap_or(0).saturating_add(DAY_MS);
     let is_expired = |one: &&SnapshotName| {
         Some(one.at_ms) != state.snapshot_at_ms
             && plan.expiry_of(written_at(one)) < now
             && written_at(one) <= limit
     };
-    snapshots.iter().filter(is_expired).cloned().collect()
+    candidates().filter(is_expired).cloned().collect()
 }
 
 impl Follower {
@@ -61,7 +75,9 @@ impl Follower {
         }
         // After a failure, the rest is repeated without deleting the next snapshots.
         let is_retry = now.abs_diff(state.snapshots_pruned_at_ms) < INTERVAL_MS;
-        let snapshots = if is_retry { Vec::new() } else { expired(&remaining, &self.plan, &state, now) };
+        let proof = self.engine().read(|reader| Ok(history::last_proof(reader)?)).await?;
+        let snapshots =
+            if is_retry { Vec::new() } else { expired(&remaining, proof.as_ref(), &self.plan, &state, now) };
         remaining.retain(|snapshot| !snapshots.contains(snapshot));
         for expired in snapshots {
             if !self.target.delete(&expired.manifest()).await? {
@@ -72,6 +88,9 @@ impl Follower {
         let oldest_ms = remaining.first().map_or(0, |oldest| oldest.at_ms);
         self.delete_parts(&remaining, &state).await?;
         self.delete_segments(&remaining, oldest_ms).await?;
+        // A file that a damaged index has lost would look unused.
+        let store = self.engine().store().clone();
+        blocking(move || Ok(store.check_table("media")?)).await?;
         let noted = self.delete_files(state.epoch, oldest_ms).await?;
         self.note_removed_files(state.epoch, &noted).await?;
         for name in self.target.list(PROBES).await? {

@@ -1,9 +1,9 @@
 //! Writes snapshots of the database.
 
-use std::{fs::File, io::Read as _, path::Path, sync::Arc, time::Duration};
+use std::{fs::File, io::Read as _, sync::Arc, time::Duration};
 
 use alphorn_model::TimestampMs;
-use alphorn_store::maintenance;
+use alphorn_store::{Store, maintenance};
 use bytes::Bytes;
 use flate2::Compression;
 use parking_lot::Mutex;
@@ -34,19 +34,17 @@ const PATIENCE: Duration = Duration::from_secs(3_600);
 /// The number of snapshots from whose digests those of rehearsals are computed.
 const CHECKPOINTS_MAX: usize = 16;
 
-/// Copies the database to a file without a name, which disappears when it is closed.
-fn copy(database: &Path) -> Result<(File, Checkpoint)> {
+/// Writes a verified copy of the database to a file without a name, which disappears when it is closed. Its log must be the one
+/// that the segments have up to `backed_up`.
+fn copy(store: &Store, backed_up: Option<Checkpoint>) -> Result<(File, Checkpoint)> {
     let _guard = COPYING.lock();
-    let path = database.with_file_name(COPY);
+    let path = store.path().with_file_name(COPY);
+
+    let (seq, digest) = store.copy_verified(&path, backed_up.map(|end| (end.seq, end.digest.0)))?;
+    let file = File::open(&path);
     maintenance::discard(&path);
-    let copy = || {
-        maintenance::backup(database, &path)?;
-        let (seq, digest) = (maintenance::last_record_at(&path)?, Hex(maintenance::digest_at(&path)?));
-        Ok((File::open(&path)?, Checkpoint { seq, digest }))
-    };
-    let copied = copy();
-    maintenance::discard(&path);
-    copied
+
+    Ok((file?, Checkpoint { seq, digest: Hex(digest) }))
 }
 
 impl Follower {
@@ -61,13 +59,7 @@ impl Follower {
         }
         self.check_clock().await?;
         self.target.check(self.engine().server_name().as_str()).await?;
-        let database = self.engine().store().path().to_owned();
-        // A killed server may have left its copy.
-        if let Some(_guard) = COPYING.try_lock() {
-            maintenance::discard(&database.with_file_name(COPY));
-        }
-        self.check_space(tokio::fs::metadata(&database).await?.len())?;
-        let (file, end) = blocking(move || copy(&database)).await?;
+        let (file, end) = self.copy_database(state.log).await?;
         let name = SnapshotName { at_ms: self.now(), chain: state.chain, records: end.seq };
         self.state.lock().copied_at_ms = Some(name.at_ms);
         if state.log.is_none() {
@@ -86,8 +78,8 @@ impl Follower {
             let object = self.seal(&name.part(number), read.await?, Compression::fast()).await?;
             self.put_patiently(&name.part(number), object, lock).await?;
         }
-        let manifest =
-            Manifest { records: end.seq, digest: end.digest, parts, identity: self.identity_files().await? };
+        let identity = self.identity_files().await?;
+        let manifest = Manifest { records: end.seq, digest: end.digest, parts, identity, is_verified: true };
         let object = self.seal(&name.manifest(), serde_json::to_vec(&manifest)?, Compression::fast()).await?;
         self.put_patiently(&name.manifest(), object, lock).await?;
         tracing::info!(records = end.seq, parts, "snapshot backed up");
@@ -99,10 +91,37 @@ impl Follower {
         let mut state = self.state.lock();
         state.snapshots.insert(0, end);
         state.snapshots.truncate(CHECKPOINTS_MAX);
+        state.snapshot_parts = parts;
         state.earliest_at_ms.get_or_insert(earliest.unwrap_or(name.at_ms));
         (state.snapshot_at_ms, state.sweep) = (Some(name.at_ms), Some(String::new()));
         self.backups.hurry();
         Ok(Next::Later)
+    }
+
+    async fn copy_database(&self, backed_up: Option<Checkpoint>) -> Result<(File, Checkpoint)> {
+        // Reading the whole log again would not help.
+        let refusal = |why| {
+            BackupError::impossible(format!(
+                "no snapshot is made of a damaged log ({why}): see `alphorn doctor`"
+            ))
+        };
+        if let Some(why) = self.log_damage.get() {
+            return Err(refusal(why));
+        }
+
+        // A killed server may have left its copy.
+        let store = self.engine().store().clone();
+        if let Some(_guard) = COPYING.try_lock() {
+            maintenance::discard(&store.path().with_file_name(COPY));
+        }
+        self.check_space(tokio::fs::metadata(store.path()).await?.len())?;
+
+        match blocking(move || copy(&store, backed_up)).await {
+            Err(BackupError::Store(error)) if error.is_damage() => {
+                Err(refusal(self.log_damage.get_or_init(|| error.to_string())))
+            }
+            copied => copied,
+        }
     }
 
     fn check_space(&self, copy_bytes: u64) -> Result<()> {

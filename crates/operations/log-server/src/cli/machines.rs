@@ -21,7 +21,7 @@ use crate::cli::{History, NewLog, create_log};
 use crate::doctor::address_of;
 use crate::files::{Credentials, LocalCluster};
 use crate::token::{Token, fingerprint};
-use crate::{MACHINE_PORT, SITE_PORT, marks, process, site, state, supervisor};
+use crate::{MACHINE_PORT, SITE_PORT, marks, process, site, space, state, supervisor};
 
 /// `alphorn cluster log-server`
 pub(super) async fn run_log_server(config: &Config, environment: &Environment) -> anyhow::Result<()> {
@@ -61,6 +61,7 @@ pub(super) async fn create(
         services.disable(services::LOG_SERVER)?;
     }
     check_address(address)?;
+    space::check_files_fit(&config.data_dir)?;
     services.stop(services::NODE)?;
     if is_interrupted {
         undo(&config.data_dir)?;

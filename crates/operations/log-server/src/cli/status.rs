@@ -194,6 +194,10 @@ fn summary(machines: &Machines, log: &Description, failed: Option<u32>) -> Strin
              three machines survive the loss of one. Let the third join with a token for this site that you have not used \
              yet, or run `alphorn cluster token` for a new one.\n",
         ),
+        (_, Some(_)) if log.replicas.iter().filter(|replica| !replica.is_offline).count() * 2 <= machines.list.len() => String::from(
+            "No majority of the log servers works, so nothing can be written. Replace no machine: start those that are down, and \
+             run `alphorn doctor` on the others, whose disks may be full.\n",
+        ),
         (_, Some(node)) => format!(
             "Machine {node} does not respond. The server continues, but does not survive the loss of another machine. If \
              machine {node} does not return, run `alphorn cluster replace {node}`.\n"

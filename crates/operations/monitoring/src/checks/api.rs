@@ -13,8 +13,21 @@ use serde::{Deserialize, Serialize};
 use super::CheckList;
 
 /// The checks of the machines. The others can name people, whom operators must not see.
-const FOR_OPERATORS: [&str; 9] =
-    ["backup", "certificate", "clock", "cluster", "disk", "failover", "machines", "node", "replica"];
+const FOR_OPERATORS: [&str; 13] = [
+    "backup",
+    "certificate",
+    "clock",
+    "cluster",
+    "database",
+    "disk",
+    "failover",
+    "file space",
+    "files",
+    "machines",
+    "node",
+    "replica",
+    "restore",
+];
 
 type Caller = (State<App>, Client, Extension<CheckList>);
 

@@ -71,7 +71,7 @@ fn bulk_writes_leave_budget_for_messages_and_deletion_stays_possible() {
 
 #[test]
 fn the_last_part_of_the_disk_is_reserved_for_messages() {
-    let budget = WriteBudget::default().with_reserve(Arc::new(|| false));
+    let budget = WriteBudget::default().with_reserve(Arc::new(|_| false));
     let anna = caller(Some("@anna:x"));
     assert_eq!(budget.charge(Some(&anna), &data(10)).err().unwrap().code, ErrorCode::ResourceLimitExceeded);
     budget.charge(Some(&anna), &name(10)).unwrap().keep();

@@ -131,8 +131,7 @@ fn assert_valid(folder: &TempDir, name: &str) {
 
 fn log_of(path: &Path) -> Vec<(u64, String, Option<Vec<u8>>)> {
     let connection = Connection::open(path).unwrap();
-    let sql =
-        "SELECT l.seq, CAST(l.body AS TEXT), s.hash FROM log l LEFT JOIN spent s ON s.seq = l.seq ORDER BY 1";
+    let sql = "SELECT l.seq, CAST(substr(l.body, instr(l.body, CAST('{\"v\"' AS BLOB))) AS TEXT), s.hash FROM log l LEFT JOIN spent s ON s.seq = l.seq ORDER BY 1";
     let mut statement = connection.prepare(sql).unwrap();
     statement
         .query_map([], |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?)))

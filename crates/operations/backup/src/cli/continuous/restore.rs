@@ -1,94 +1,57 @@
-//! `alphorn restore --at` and `alphorn backup list|rehearse`: the commands that open continuous backups with a key.
+//! `alphorn restore` from continuous backups.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Instant;
 
-use crate::cli::{holds, restore};
 use alphorn_config::Config;
 use alphorn_config::time::format_time;
 use alphorn_host::backend::{DATABASE, MEDIA};
-use alphorn_host::data_dir::{DataDir, RESTORING, make_private_folder, write_file};
+use alphorn_host::data_dir::{FETCHING_FILES, RESTORING, write_file};
 use alphorn_host::output::Output;
 use alphorn_host::progress::{self, Progress};
-use alphorn_host::{backend, cluster, identity};
+use alphorn_host::{cluster, identity, os};
+use alphorn_maintenance::files::FileStore;
 use alphorn_maintenance::{archive, epoch};
 use alphorn_media::storage::Storage;
+use alphorn_model::TimestampMs;
 use alphorn_model::data_map::KnownErasure;
-use alphorn_model::{Clock as _, SystemClock, SystemEntropy, TimestampMs, secret};
-use alphorn_object_storage::arguments::{absolute, s3_access};
+use alphorn_privacy::Replay;
 use alphorn_privacy::cli::replay;
 use alphorn_store::maintenance;
 use anyhow::Context as _;
-use serde_json::{Value, json};
+use serde_json::json;
 use tokio::runtime::Runtime;
-use zeroize::Zeroizing;
 
-use crate::cli::ArchiveAccess;
-use crate::{Archive, KeyFile, Rehearsal, RestoredFiles, RestoredLog, Target, check_canary, report_lost_key};
+use super::archives::{complete, file_order, open, read_key};
+use crate::cli::skipped_erasures::Erasures;
+use crate::cli::{ArchiveAccess, RestoreOptions, holds, restore};
+use crate::{Archive, RestoredFiles, RestoredLog};
 
 const FILES_AT_ONCE: usize = 200;
+/// So few files come back within a moment, and then the key need not stay on the server.
+const IMMEDIATE_BYTES_MAX: u64 = 16 << 20;
+const IMMEDIATE_FILES_MAX: u64 = 500;
+/// The space that those leave free.
+const FREE_BYTES_MIN: u64 = 256 << 20;
 
-fn read_key(access: &ArchiveAccess) -> anyhow::Result<KeyFile> {
-    let text = std::fs::read_to_string(&access.key).map(Zeroizing::new);
-    Ok(KeyFile::parse(&text.with_context(|| format!("cannot read the key {}", access.key.display()))?)?)
+struct Restore<'a> {
+    config: &'a Config,
+    output: Output,
+    options: &'a RestoreOptions,
+    runtime: Runtime,
+    archive: Archive,
 }
 
-/// Opens the target of the option `--from`, or else the one that the key file names.
-fn open_target(access: &ArchiveAccess, named: &str) -> anyhow::Result<(Runtime, Target)> {
-    let location = access.from.as_deref().unwrap_or(named);
-    anyhow::ensure!(!location.is_empty(), "the key file names no target: use --from");
-    let target = Target::new(&absolute(location)?, s3_access(location)?.as_ref())?;
-    Ok((tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?, target))
-}
-
-fn open(access: &ArchiveAccess, key: KeyFile) -> anyhow::Result<(Runtime, Archive)> {
-    let (runtime, target) = open_target(access, &key.target)?;
-    Ok((runtime, Archive::new(target, key, SystemClock.now_ms())))
-}
-
-/// Reports to the server that the key is unusable, and returns the error for the operator.
-fn fail_without_key(access: &ArchiveAccess, error: &anyhow::Error) -> anyhow::Error {
-    let bytes = Zeroizing::new(std::fs::read(&access.key).unwrap_or_default());
-    let text = Zeroizing::new(String::from_utf8_lossy(&bytes).into_owned());
-    let sent = open_target(access, KeyFile::target_in(&text))
-        .and_then(|(runtime, target)| Ok(runtime.block_on(report_lost_key(&target, &SystemClock))?));
-    match sent {
-        Ok(()) => anyhow::anyhow!("the rehearsal failed, and the server will raise an alarm: {error:#}"),
-        Err(cause) => {
-            anyhow::anyhow!("the rehearsal failed: {error:#}\ncannot report this to the server: {cause:#}")
-        }
-    }
-}
-
-/// `alphorn backup list`
-pub(super) fn list(output: Output, access: &ArchiveAccess) -> anyhow::Result<()> {
-    let (runtime, archive) = open(access, read_key(access)?)?;
-    let periods = runtime.block_on(archive.periods())?;
-    output.print(&json!({ "periods": periods }), |_| {
-        let line = |period: &crate::Period| {
-            let (from, until) =
-                (format_time(period.from_ms + 999), format_time(period.until_ms.max(period.from_ms + 999)));
-            format!("from {from} until {until} (snapshots: {})\n", period.snapshots)
-        };
-        periods.iter().map(line).collect()
-    })
-}
-
-/// Turns a restored database into that of a single server with its keys.
-fn complete(root: &Path, log: &RestoredLog) -> anyhow::Result<()> {
-    for (name, text) in &log.identity {
-        anyhow::ensure!(
-            archive::is_inside(name),
-            "the backup has a file outside of the data directory: {name}"
-        );
-        let path = root.join(name);
-        path.parent().map(make_private_folder).transpose()?;
-        write_file(&path, text.as_bytes(), 0o600)?;
-    }
-    // Otherwise the next start would create another key.
-    identity::existing_signing_key(root)?.context("the backup lacks the server's signing key")?;
-    restore::refuse_damage(maintenance::find_damage(&root.join(DATABASE)))?;
-    Ok(maintenance::set_cluster_at(&root.join(DATABASE), None)?)
+struct Restored {
+    log: RestoredLog,
+    /// The ids of later legal holds that were placed again.
+    holds: Vec<String>,
+    /// The people whose erasure was not repeated.
+    spared: Vec<String>,
+    replayed: Replay,
+    files: RestoredFiles,
+    /// The number of files that are left to the server.
+    files_to_fetch: u64,
 }
 
 /// `alphorn restore --at`
@@ -96,159 +59,163 @@ pub(crate) fn restore_at(
     config: &Config,
     output: Output,
     access: &ArchiveAccess,
-    at_ms: Option<TimestampMs>,
-    mut erasures: Vec<KnownErasure>,
+    options: &RestoreOptions,
+    listed: Vec<KnownErasure>,
 ) -> anyhow::Result<()> {
     let (start, root) = (Instant::now(), &config.data_dir);
     let (runtime, archive) = open(access, read_key(access)?)?;
     let (known, warnings) = runtime.block_on(archive.erasures())?;
-    erasures.extend(known);
+    let erasures = Erasures::new(known, listed, &options.skip_erasure)?;
+
     archive::create_or_check_empty(root)?;
     // No server starts while this marker file exists, so an incomplete restore is never used.
     write_file(&root.join(RESTORING), b"", 0o600)?;
-    let restored = progress::follow(root, output.json, || {
-        runtime.block_on(Box::pin(fill(config, output, &archive, at_ms)))
-    });
-    // The holds come first, because they delay erasures.
-    let restored = restored.and_then(|restored| Ok((restored, replay::replay(root, erasures)?)));
+    let restore = Restore { config, output, options, runtime, archive };
     // The directory was empty, and the next attempt needs that again.
-    let (Restored { mut log, files, holds }, replayed) = restored.inspect_err(|_| restore::empty(root))?;
-    log.warnings.extend(warnings);
+    let mut restored = restore.run(access, erasures).inspect_err(|_| restore::empty(root))?;
     std::fs::remove_file(root.join(RESTORING))
         .context("cannot remove the marker file of an incomplete restore")?;
     archive::sync_folder(root).context("cannot flush the data directory to disk")?;
+
+    restored.log.warnings.extend(warnings);
+    let Restored { log, holds, spared, replayed, files, files_to_fetch } = &restored;
     let name = identity::existing_server_name(root)?.context("the backup lacks the server's name")?;
-    let problems: Vec<_> =
-        files.problems.iter().map(|(id, problem)| format!("media {id}: {problem}")).collect();
     let result = json!({
         "data_dir": root, "server_name": name, "restored_to_ms": log.at_ms, "records": log.records, "digest": log.digest(),
-        "files": files.restored, "files_gone": files.gone, "media_problems": problems, "warnings": log.warnings,
-        "erasures": replayed, "holds_placed_again": holds, "duration_ms": start.elapsed().as_millis(),
+        "files": files.restored, "files_to_fetch": files_to_fetch, "files_gone": files.gone,
+        "media_problems": restored.media_problems(), "warnings": log.warnings, "erasures": replayed,
+        "erasures_skipped": spared, "holds_placed_again": holds, "duration_ms": start.elapsed().as_millis(),
     });
     output.print(&result, |_| {
-        let gone = (files.gone > 0).then(|| format!("{} files were deleted before the backup had them", files.gone));
-        let problems = log.warnings.iter().chain(&problems).chain(&gone).map(|problem| format!("warning: {problem}\n"));
-        let cluster = if cluster::is_node(config) { "- Create the log of the new cluster: `alphorn cluster init`.\n" } else { "" };
-        let holds = if holds.is_empty() { String::new() } else { format!("Legal holds placed again: {}\n", holds.join(", ")) };
         format!(
-            "Restored {name} as of {} to {}: {} records and {} uploaded files, all verified.\n{}Next steps:\n{cluster}\
-             - Start the server. It is mute: it opens no connection, and notifies nobody.\n\
-             - Lock or remove again the accounts that were locked or removed since, and end alerts that are over.\n\
-             - Run `alphorn backup resume`, which unmutes it and continues the backups.\n",
+            "Restored {name} as of {} to {}: {}",
             format_time(log.at_ms),
             root.display(),
-            log.records,
-            files.restored,
-            problems.collect::<String>() + &holds + &replay::describe(&replayed),
+            restored.describe(config)
         )
     })
 }
 
-struct Restored {
-    log: RestoredLog,
-    files: RestoredFiles,
-    /// The ids of later legal holds that were placed again.
-    holds: Vec<String>,
-}
+impl Restore<'_> {
+    fn run(&self, access: &ArchiveAccess, erasures: Erasures) -> anyhow::Result<Restored> {
+        let root = &self.config.data_dir;
+        let (database, node) = (root.join(DATABASE), cluster::number(self.config));
 
-async fn fill(
-    config: &Config,
-    output: Output,
-    archive: &Archive,
-    at_ms: Option<TimestampMs>,
-) -> anyhow::Result<Restored> {
-    let (root, database) = (&config.data_dir, config.data_dir.join(DATABASE));
-    let mut log = archive.restore_database(at_ms, &database, output.json).await?;
-    if !output.json {
-        eprintln!("Checking the database, which reads it once more.");
+        let restoring = || self.runtime.block_on(Box::pin(self.restore_database(&database)));
+        let (mut log, holds) = progress::follow(root, self.output.json, restoring)?;
+
+        // The holds come first, because they delay erasures.
+        let (erasures, spared) = erasures.decide(&database, node, &mut log.warnings)?;
+        let replayed = replay::replay(root, erasures)?;
+
+        let total = maintenance::read_at(&database, |reader| reader.media_total(""))?;
+        let (count, bytes) = total.map_or((0, 0), |total| (total.files, total.bytes));
+        let has_bucket = FileStore::at(&database)?.uses_bucket();
+        let has_room = os::disk_space(root).is_none_or(|(free, _)| free > bytes + FREE_BYTES_MIN);
+        let is_brief =
+            count <= IMMEDIATE_FILES_MAX && bytes <= IMMEDIATE_BYTES_MAX && has_room && !has_bucket;
+
+        let mut restored =
+            Restored { log, holds, spared, replayed, files: RestoredFiles::default(), files_to_fetch: 0 };
+        if self.options.with_files || is_brief {
+            restored.files = self.runtime.block_on(self.restore_files(&database))?;
+        } else {
+            file_order(access, false)?.save(&root.join(FETCHING_FILES))?;
+            restored.files_to_fetch = count;
+        }
+
+        Ok(restored)
     }
-    complete(root, &log)?;
-    let storage = Storage::open_local(&root.join(MEDIA)).context("cannot create the media folder")?;
-    let (mut progress, mut done, all) =
-        (Progress::awaited("restoring files", output.json), 0, maintenance::count_media_at(&database)?);
-    let (mut files, mut after) = (RestoredFiles::default(), String::new());
-    loop {
-        let page = maintenance::media_at(&database, &after, FILES_AT_ONCE)?;
-        let Some(last) = page.last() else { break };
-        after.clone_from(&last.id);
-        archive.restore_files(&page, &storage, &mut files).await?;
-        done += page.len() as u64;
-        progress.show(done, all);
+
+    /// Also returns the ids of the holds that were placed again.
+    async fn restore_database(&self, database: &Path) -> anyhow::Result<(RestoredLog, Vec<String>)> {
+        let at_ms: Option<TimestampMs> = self.options.at.and_then(|at| at.0);
+        let node = cluster::number(self.config);
+
+        let mut log = self.archive.restore_database(at_ms, database, self.output.json).await?;
+        if log.emptied > 0 {
+            log.warnings.push(format!(
+                "{} messages are empty: they were deleted after the restored time, but before they reached the backup",
+                log.emptied
+            ));
+        }
+
+        if !self.output.json {
+            eprintln!("Checking the database, which reads it once more.");
+        }
+        complete(&self.config.data_dir, &log)?;
+        epoch::start(database, node)?;
+        restore::mute(database, node, log.at_ms)?;
+
+        let mut holds = Vec::new();
+        if at_ms.is_some() {
+            // A damaged end of the backup may be the very reason for this restore.
+            match holds::repeat(&self.archive, database, node, self.output).await {
+                Ok(placed) => holds = placed,
+                Err(error) => {
+                    log.warnings.push(format!(
+                        "place later legal holds again before you unmute the server: {error:#}"
+                    ));
+                }
+            }
+        }
+
+        Ok((log, holds))
     }
-    drop(progress);
-    epoch::start(&database, cluster::number(config))?;
-    restore::mute(&database, cluster::number(config), log.at_ms)?;
-    let mut holds = Vec::new();
-    if at_ms.is_some() {
-        // A damaged end of the backup may be the very reason for this restore.
-        match holds::repeat(archive, &database, cluster::number(config), output).await {
-            Ok(placed) => holds = placed,
-            Err(error) => log
-                .warnings
-                .push(format!("place later legal holds again before you unmute the server: {error:#}")),
+
+    async fn restore_files(&self, database: &Path) -> anyhow::Result<RestoredFiles> {
+        let storage = Storage::open_local(&self.config.data_dir.join(MEDIA))
+            .context("cannot create the media folder")?;
+        let all = maintenance::count_media_at(database)?;
+        let mut progress = Progress::awaited("restoring files", self.output.json);
+        let (mut files, mut after, mut done) = (RestoredFiles::default(), String::new(), 0);
+
+        loop {
+            let page = maintenance::media_at(database, &after, FILES_AT_ONCE)?;
+            let Some(last) = page.last() else { return Ok(files) };
+            after.clone_from(&last.id);
+
+            self.archive.restore_files(&page, &storage, &mut files).await?;
+            done += page.len() as u64;
+            progress.show(done, all);
         }
     }
-    Ok(Restored { log, files, holds })
 }
 
-/// A directory that is deleted when this is dropped.
-struct WorkDir(PathBuf);
+impl Restored {
+    fn media_problems(&self) -> Vec<String> {
+        self.files.problems.iter().map(|(id, problem)| format!("media {id}: {problem}")).collect()
+    }
 
-impl Drop for WorkDir {
-    fn drop(&mut self) {
-        if let Err(error) = std::fs::remove_dir_all(&self.0)
-            && self.0.exists()
-        {
-            eprintln!("warning: cannot delete the unencrypted copy in {}: {error}", self.0.display());
+    fn describe(&self, config: &Config) -> String {
+        let Self { log, holds, spared, replayed, files, files_to_fetch } = self;
+        let gone =
+            (files.gone > 0).then(|| format!("{} files were deleted before the backup had them", files.gone));
+        let warnings: Vec<_> =
+            log.warnings.iter().cloned().chain(self.media_problems()).chain(gone).collect();
+
+        let verdict = if warnings.is_empty() { "all verified" } else { "with the following warnings" };
+        let mut text = match files_to_fetch {
+            0 => format!("{} records and {} uploaded files, {verdict}.\n", log.records, files.restored),
+            count => format!(
+                "{} records, {verdict}.\nThe server fetches the {count} uploaded files after its start. Until it is done, the \
+                 backups must stay reachable, and the key stays in the data directory.\n",
+                log.records
+            ),
+        };
+
+        text.extend(warnings.iter().map(|warning| format!("warning: {warning}\n")));
+        for (what, names) in [("Legal holds placed again", holds), ("Not erased again", spared)] {
+            text.extend((!names.is_empty()).then(|| format!("{what}: {}\n", names.join(", "))));
         }
-    }
-}
+        text += &replay::describe(replayed);
 
-/// `alphorn backup rehearse`
-pub(super) fn rehearse(
-    output: Output,
-    access: &ArchiveAccess,
-    at_ms: Option<TimestampMs>,
-    work_dir: &Path,
-) -> anyhow::Result<()> {
-    let key = read_key(access).map_err(|error| fail_without_key(access, &error))?;
-    let (runtime, archive) = open(access, key)?;
-    let mut rehearsal = Rehearsal::new(&archive, &SystemClock, &SystemEntropy);
-    let mut rehearse = || {
-        let root =
-            WorkDir(work_dir.join(format!("alphorn-rehearsal-{}", secret::alphanumeric(&SystemEntropy, 12))));
-        make_private_folder(&root.0)?;
-        let database = root.0.join(DATABASE);
-        let log = runtime.block_on(rehearsal.restore(at_ms, &database))?;
-        complete(&root.0, &log)?;
-        rehearsal.note_restored();
-        restore::check(&root.0, output)?;
-        // Only the engine starts: there is neither a listener nor a follower.
-        let config = Config { data_dir: root.0.clone(), ..Config::default() };
-        backend::run_stopped(&DataDir::open(&root.0)?, &config, async |engine| {
-            check_canary(engine, archive.key()).await
-        })??;
-        anyhow::Ok(runtime.block_on(rehearsal.verify(log, &database, &root.0.join(MEDIA)))?)
-    };
-    let problem = rehearse().err().map(|error| format!("{error:#}"));
-    let (report, sent) = runtime.block_on(rehearsal.finish(problem.as_deref()));
-    let mut result = serde_json::to_value(&report)?;
-    result["reported"] = Value::Bool(sent.is_ok());
-    output.print(&result, |_| match report.restored_to_ms.filter(|_| problem.is_none()) {
-        Some(at) => format!(
-            "Restored {} in {:.1} s: {} records, all tables, {} files and the canary are correct.\n\
-             Without these checks, the database took {:.1} s.\n\
-             The server now compares the digest with its log: see `alphorn backup status` there.\n",
-            format_time(at),
-            report.duration_ms as f64 / 1_000.0,
-            report.records,
-            report.files,
-            report.restore_ms.unwrap_or(report.duration_ms) as f64 / 1_000.0
-        ),
-        None => String::new(),
-    })?;
-    if let Some(problem) = problem {
-        anyhow::bail!("the rehearsal failed: {problem}");
+        text += "Next steps:\n";
+        if cluster::is_node(config) {
+            text += "- Create the log of the new cluster: `alphorn cluster init`.\n";
+        }
+        text + "- Start the server. It is mute: it notifies nobody, and connects only to where its files are.\n\
+                - Lock or remove again the accounts that were locked or removed since, and end alerts that are over.\n\
+                - Run `alphorn backup resume`, which unmutes it and continues the backups.\n"
     }
-    sent.context("cannot report the result to the server")
 }

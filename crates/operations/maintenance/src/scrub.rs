@@ -1,0 +1,225 @@
+//! Reads the database and all files slowly in the background, so that damage is found while a good copy still exists.
+//!
+//! A pass over this machine's data begins after each start, because that is when a disk has been handled, and every 30 days. The
+//! regular pass of a site's first node also reads the files in the shared store. A restart continues a pass.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use alphorn_config::time::format_time;
+use alphorn_engine::{Engine, supervise};
+use alphorn_host::checks::Check;
+use alphorn_host::data_dir::{FETCHING_FILES, read_text, write_file};
+use alphorn_host::doctor::Finding;
+use alphorn_host::node::Node;
+use alphorn_media::BlobKey;
+use alphorn_media::storage::Storage;
+use alphorn_model::TimestampMs;
+use alphorn_store::{Scrub, ScrubCursor};
+use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
+use tokio::task::spawn_blocking;
+use tokio::time::sleep;
+
+use crate::store::remedy;
+
+const CHECK: &str = "database";
+const FILE: &str = "scrub.json";
+const FIRST_PAUSE: Duration = Duration::from_secs(10);
+const INTERVAL_MS: TimestampMs = 30 * 24 * 3_600_000;
+/// The pause after a step, as a multiple of its duration. So the scrub takes a twentieth of the time.
+const PAUSE_FACTOR: u32 = 19;
+/// A step that has waited for a silent store has done no work.
+const PAUSE_MAX: Duration = Duration::from_secs(600);
+/// How often the state is saved, and lost files are examined again.
+const ROUND: Duration = Duration::from_secs(30);
+const FILES_PER_STEP: usize = 100;
+
+/// How far the scrub is. Without the file, a new pass begins.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+struct State {
+    pass: Option<Pass>,
+    /// When the database was last read to its end.
+    database_read_at_ms: Option<TimestampMs>,
+    /// When the last regular pass began.
+    regular_at_ms: TimestampMs,
+    lost_files: Vec<String>,
+}
+
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+struct Pass {
+    is_regular: bool,
+    /// `None` when the database is read.
+    database: Option<ScrubCursor>,
+    after_file: String,
+}
+
+struct Scrubber {
+    engine: Engine,
+    storage: Storage,
+    data_dir: PathBuf,
+    is_node: bool,
+    reads_shared_store: Box<dyn Fn() -> bool + Send + Sync>,
+    state: Mutex<State>,
+}
+
+/// Starts the scrub, and adds the check of the database.
+pub fn start(node: &Node) {
+    let saved = read_text(&node.config.data_dir.join(FILE)).ok().flatten();
+    let state: State = saved.and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default();
+    let storage = node.media.storage().clone();
+    state.lost_files.iter().filter_map(|key| BlobKey::parse(key).ok()).for_each(|key| storage.note_lost(key));
+
+    // The mirror of a standby site may lag.
+    let (cluster, is_first) = (node.cluster.clone(), node.is_first_at_site());
+    let is_active = move || cluster.as_ref().is_none_or(|cluster| cluster.standby().is_none());
+    let scrubber = Arc::new(Scrubber {
+        engine: node.engine.clone(),
+        storage,
+        data_dir: node.config.data_dir.clone(),
+        is_node: node.cluster.is_some(),
+        reads_shared_store: Box::new(move || is_first() && is_active()),
+        state: Mutex::new(state),
+    });
+
+    let check = Check::often(CHECK, "runbooks.md#the-database-is-damaged").local();
+    node.checks.add(check, &scrubber, |scrubber| async move { Ok(Vec::from_iter(scrubber.finding())) });
+    tokio::spawn(supervise("scrub", move || Arc::clone(&scrubber).run()));
+}
+
+impl Scrubber {
+    fn finding(&self) -> Option<Finding> {
+        if let Some(damage) = self.engine.store().damage() {
+            return Some(Finding::problem(CHECK, format!("it is damaged: {damage}"), remedy(self.is_node)));
+        }
+
+        let read_at = format_time(self.state.lock().database_read_at_ms?);
+        Some(Finding::good(CHECK, format!("its checksums and indexes were right at {read_at}")))
+    }
+
+    async fn run(self: Arc<Self>) {
+        sleep(FIRST_PAUSE).await;
+        self.begin_pass();
+
+        let mut saved = State::default();
+        loop {
+            if self.is_regular_pass_due() {
+                self.begin_pass();
+            }
+
+            let began = Instant::now();
+            if let Err(error) = self.work_until(began + ROUND).await {
+                tracing::debug!(%error, "could not continue the scrub, retrying");
+            }
+            self.save(&mut saved).await;
+            sleep(ROUND.saturating_sub(began.elapsed())).await;
+
+            for key in self.storage.lost() {
+                drop(self.storage.verify(&key, true).await);
+            }
+        }
+    }
+
+    fn is_regular_pass_due(&self) -> bool {
+        self.engine.now_ms().abs_diff(self.state.lock().regular_at_ms) >= INTERVAL_MS
+    }
+
+    /// A pass that is under way begins with the database again, so that a long one over many files does not neglect it.
+    fn begin_pass(&self) {
+        let is_regular = self.is_regular_pass_due();
+        let mut state = self.state.lock();
+        if is_regular {
+            state.regular_at_ms = self.engine.now_ms();
+        }
+
+        let pass =
+            state.pass.get_or_insert_with(|| Pass { is_regular, database: None, after_file: String::new() });
+        pass.is_regular |= is_regular;
+        pass.database.get_or_insert_default();
+    }
+
+    async fn work_until(&self, deadline: Instant) -> anyhow::Result<()> {
+        let mut open = None;
+
+        while Instant::now() < deadline && self.engine.store().damage().is_none() {
+            let Some(mut pass) = self.state.lock().pass.clone() else { break };
+            let began = Instant::now();
+
+            let has_more = match pass.database.take() {
+                Some(cursor) => {
+                    pass.database = self.read_database(&mut open, cursor).await?;
+                    true
+                }
+                // The restore verifies each file itself.
+                None if self.data_dir.join(FETCHING_FILES).exists() => break,
+                None => self.read_files(&mut pass).await?,
+            };
+
+            self.state.lock().pass = has_more.then_some(pass);
+            sleep((began.elapsed() * PAUSE_FACTOR).min(PAUSE_MAX)).await;
+        }
+
+        Ok(())
+    }
+
+    /// Takes one step, and returns the next cursor.
+    async fn read_database(
+        &self,
+        open: &mut Option<Scrub>,
+        cursor: ScrubCursor,
+    ) -> anyhow::Result<Option<ScrubCursor>> {
+        let (store, scrub) = (self.engine.store().clone(), open.take());
+
+        let step = spawn_blocking(move || {
+            let step = || {
+                let mut scrub = scrub.map_or_else(|| Scrub::resume(store.path(), cursor), Ok)?;
+                scrub.step().map(|has_more| has_more.then_some(scrub))
+            };
+            step().inspect_err(|error| store.note_damage(error))
+        });
+        *open = step.await??;
+
+        if open.is_none() {
+            self.state.lock().database_read_at_ms = Some(self.engine.now_ms());
+        }
+        Ok(open.as_ref().map(|scrub| scrub.cursor.clone()))
+    }
+
+    /// Verifies files for about a second. Returns false at the end.
+    async fn read_files(&self, pass: &mut Pass) -> anyhow::Result<bool> {
+        let after = pass.after_file.clone();
+        let rows = self.engine.read(move |reader| Ok(reader.media_after(&after, FILES_PER_STEP)?)).await?;
+        let (has_more, began) = (!rows.is_empty(), Instant::now());
+        let includes_home = pass.is_regular && (self.reads_shared_store)();
+
+        for row in rows {
+            if let Some(key) = row.object.as_deref().and_then(|key| BlobKey::parse(key).ok()) {
+                self.storage.verify(&key, includes_home).await?;
+            }
+
+            pass.after_file = row.id;
+            if began.elapsed() > Duration::from_secs(1) {
+                break;
+            }
+        }
+
+        Ok(has_more)
+    }
+
+    async fn save(&self, saved: &mut State) {
+        let lost_files = self.storage.lost().iter().map(ToString::to_string).collect();
+        let state = State { lost_files, ..self.state.lock().clone() };
+        if state == *saved {
+            return;
+        }
+
+        let (path, json) = (self.data_dir.join(FILE), serde_json::to_vec(&state).unwrap_or_default());
+        match spawn_blocking(move || write_file(&path, &json, 0o600)).await {
+            Ok(Ok(())) => *saved = state,
+            // The next start then repeats some work.
+            _ => tracing::debug!("could not save the state of the scrub"),
+        }
+    }
+}
