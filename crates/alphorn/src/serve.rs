@@ -241,7 +241,9 @@ fn members(config: &Config, backend: &Backend, leaving: watch::Receiver<bool>) -
     let (run, reporter) = (members.clone(), members.clone());
     tokio::spawn(async move { supervise("members", || run.clone().run()).await });
     tokio::spawn(async move { supervise("positions", || report_positions(reporter.clone())).await });
-    tokio::spawn(repair_when_damaged(members.clone(), backend.engine.store().clone()));
+    let data_dir = config.data_dir.clone();
+    let has_room_for = move |bytes| os::disk_space(&data_dir).is_none_or(|(free, _)| free > bytes);
+    tokio::spawn(repair_when_damaged(members.clone(), backend.engine.store().clone(), has_room_for));
     Some(members)
 }
 

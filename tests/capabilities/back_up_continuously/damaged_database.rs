@@ -85,6 +85,28 @@ async fn the_scrub_finds_damage_and_one_command_mends_it_and_names_the_loss() {
 }
 
 #[tokio::test]
+async fn a_repair_does_not_bring_back_what_a_restore_has_undone() {
+    let mut server = Server::builder().standalone().start().await;
+    let (anna, room) = anna_in_a_room(&server).await;
+    let (_folder, path) = start_backups(&server).await;
+    anna.send_text(&room, "Give 10 mg").await;
+    let time = super::now().await;
+    for _ in 0..20 {
+        anna.send_text(&room, "of an attacker").await;
+    }
+    result_of(&server, "backup status --wait").await;
+    server.stop().await;
+
+    let copy = Server::builder().standalone().prepare().unwrap();
+    result_of(&copy, &format!("restore --key {path}/recovery.key --at {time}")).await;
+    damage(&copy, "Give 10 mg");
+
+    assert!(
+        error_of(&copy, &format!("store repair --key {path}/recovery.key")).await.contains("another history")
+    );
+}
+
+#[tokio::test]
 async fn whichever_object_of_a_backup_is_damaged_a_restore_is_whole_or_says_what_is_not() {
     let mut server = Server::builder().standalone().start().await;
     let (anna, room) = anna_in_a_room(&server).await;

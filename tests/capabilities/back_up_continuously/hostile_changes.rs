@@ -42,9 +42,9 @@ async fn administrators_are_told_of_a_changed_plan() {
     result_of(&server, &format!("backup rehearse --key {path}/rehearsal.key")).await;
     until("the rehearsal counts", async || doctor(&server).await.contains("rehearsed at")).await;
 
-    result_of(&server, &format!("backup plan --keys {path}/other --keep-days 3")).await;
+    result_of(&server, &format!("backup plan --keys {path}/other --keep-days 9")).await;
 
-    wait_for_chat(&root, "--keep-days 3").await;
+    wait_for_chat(&root, "--keep-days 9").await;
     wait_for_chat(&root, "do not open new backups").await;
     assert!(!doctor(&server).await.contains("rehearsed at"), "a rehearsal with the old keys still counts");
 }
@@ -62,6 +62,11 @@ async fn a_restore_leaves_out_named_erasures() {
     for name in ["anna", "ben"] {
         result_of(&server, &format!("person erase {name} --yes --reason 17")).await;
     }
+    until("both erasures are complete", async || {
+        let list = result_of(&server, "person erasures").await;
+        list["erasures"].as_array().unwrap().iter().filter(|one| one["completed_at_ms"].is_u64()).count() == 2
+    })
+    .await;
     result_of(&server, "backup status --wait").await;
     server.stop().await;
 

@@ -96,6 +96,16 @@ def files_in_a_bucket(folder: Path) -> None:
     until("the bucket is filled again", lambda: count_objects(seaweed) == len(writer.files))
     passed("a restored server takes the files that the bucket has lost from the backup")
 
+    seaweed.rclone("deletefile", ":s3:files/site/alphorn-files.txt")
+    copy.run("files", "move", "--to", bucket)
+    assert count_objects(seaweed) == len(writer.files)
+    seaweed.rclone("purge", ":s3:files/site")
+    forget_copies(copy)
+    assert "backup fetch" in copy.refusal("files", "move", "--to", f"{bucket}2", "--abandon-former")
+    copy.run("backup", "fetch", "--key", key)
+    assert count_objects(seaweed) == len(writer.files)
+    passed("a lost marker costs nothing, and a lost bucket is replaced from the backup")
+
     copy.run("files", "move", "--to", "embedded")
     kill(seaweed.process)
     writer.check(copy)

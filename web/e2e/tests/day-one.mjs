@@ -230,12 +230,16 @@ async function dayOne(world) {
     await page.getByText("Next regular test").waitFor();
     await page.getByText("No answer to the last test: 1").waitFor();
     await rehearse(server, page, apps);
+    const deletable = page.locator('[data-line^="backup/deletable"]:has-text("Ransomware could delete")');
+    await lookAtBoth(page, "day-one-deletable");
+    await deletable.getByRole("button", { name: "Accept gap" }).click();
+    await page.getByRole("dialog").getByRole("button", { name: "Accept gap" }).click();
     // The disk of this machine may be nearly full.
     await until(
         "no gap is left",
         async () => (await page.locator('[data-state="gap"]:not([data-line="disk"])').count()) === 0,
     );
-    await page.locator(':text("All is ready"), [data-line="disk"][data-state="gap"]').waitFor();
+    await page.locator(':text("Accepted gaps: 1"), [data-line="disk"][data-state="gap"]').waitFor();
 
     await lookAtBoth(page, "day-one-ready");
 

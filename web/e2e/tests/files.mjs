@@ -1,6 +1,7 @@
 // Encrypted files, images and audio, also while no server answers.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
+import { act } from "./messages.mjs";
 import { conversation } from "./talking.mjs";
 import { offlineReady, until } from "../harness.mjs";
 
@@ -14,6 +15,31 @@ async function attach(page, name, mimeType, buffer) {
 }
 
 export const tests = {
+    "an encrypted file is deleted with its message, and a forwarded one survives": async (world) => {
+        const { a, b } = await conversation(world);
+        const plan = Buffer.from("leave by the east stairs\n".repeat(100));
+        await attach(a, "plan.pdf", "application/pdf", plan);
+        await a.click('.cmp button[aria-label="Send"]');
+        await act(b, "plan.pdf", "Forward");
+        await b.click('.dlg .choice label:has-text("Anna Meier")');
+        await b.click('.dlg footer button:has-text("Forward")');
+        await a.waitForSelector('.msg:not(.own) .file:has-text("plan.pdf")');
+
+        const events = await world.server.events(a);
+        const files = events.flatMap((event) => event.content["io.alphorn.files"] ?? []);
+        assert.equal(new Set(files).size, 2, "each message names its own file");
+
+        await a.hover(".msg.own:has(.file)");
+        await a.click('.msg.own:has(.file) .hoverbar button[aria-label="More"]');
+        await a.click('[role="menuitem"]:has-text("Delete")');
+        await until("the original is deleted", async () => (await b.locator(".file").count()) === 1);
+        const [download] = await Promise.all([
+            a.waitForEvent("download"),
+            a.click('.file button[aria-label="Download"]'),
+        ]);
+        assert.ok(readFileSync(await download.path()).equals(plan), "the same bytes");
+    },
+
     "images and files arrive unchanged and are encrypted": async (world) => {
         const { a, b } = await conversation(world);
         const picture = await a.screenshot();

@@ -7,6 +7,8 @@ export type Content = Record<string, unknown>;
 
 /** Marks messages that override quiet hours. */
 export const PRIORITY = "io.alphorn.priority";
+/** Lists the files that were uploaded for an encrypted message. It is sent next to the ciphertext, so that they expire with it. */
+export const OWN_FILES = "io.alphorn.files";
 export type Urgency = "urgent" | "critical";
 
 export function urgencyOf(content: Content): Urgency | null {
@@ -166,7 +168,7 @@ export function editContent(
 
 /** An edit of a file message only changes its caption. Without a caption, the body is the file name. */
 function withCaption(old: Content, words: Content): Content {
-    const { "m.relates_to": _relation, format: _format, formatted_body: _html, ...rest } = old;
+    const { "m.relates_to": _relation, format: _format, formatted_body: _html, [OWN_FILES]: _files, ...rest } = old;
     const filename = typeof old.filename === "string" ? old.filename : old.body;
     if (words.body === "") return { ...rest, filename, body: filename };
     return {
@@ -188,6 +190,7 @@ export function forwardContent(content: Content): Content {
         "m.new_content": _edit,
         "m.mentions": _mentions,
         [PRIORITY]: _mark,
+        [OWN_FILES]: _files,
         ...rest
     } = content;
     return { ...rest, "m.mentions": {} };

@@ -136,6 +136,9 @@ struct NodeAnnouncement {
     /// The bytes that the log server on the node's machine may store.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     log_capacity: Option<u64>,
+    /// Whether its database is known to be damaged.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_damaged: bool,
     /// A fenced node has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     claim: Option<NumberClaim>,
@@ -302,6 +305,15 @@ impl Members {
         !self.releases().iter().any(is_before)
     }
 
+    /// Returns true if a node is up that could give this one a snapshot.
+    pub(crate) fn has_healthy_peer(&self) -> bool {
+        let can_serve = |node: &NodeAnnouncement| {
+            !node.is_damaged && (node.ready || (node.lag.is_some() && node.site == self.cluster.site()))
+        };
+
+        self.peers.lock().values().any(|peer| peer.is_awake() && can_serve(&peer.announcement))
+    }
+
     /// The releases of this node and of those that are up.
     pub fn releases(&self) -> Vec<NodeRelease> {
         let own = self.announcement();
@@ -389,6 +401,7 @@ impl Members {
             restart,
             quiet_ms,
             log_capacity: *self.log_capacity.lock(),
+            is_damaged: self.engine.store().damage().is_some(),
             ready: *self.cluster.state().borrow() == State::Live && !*self.leaving.borrow(),
             now_ms: cluster_time::machine_ms(),
             agreed_ms: cluster_time::agreed_ms(),

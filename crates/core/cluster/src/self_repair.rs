@@ -9,11 +9,9 @@ use crate::bootstrap::{QUARANTINED_MAX, count_quarantined};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
-/// Waits for damage, and then for another node that works. It restarts this node, which quarantines the store.
-pub async fn repair_when_damaged(members: Members, store: Store) {
+/// Waits for damage, and then for another node that works and room for its snapshot. It restarts this node, which quarantines the store.
+pub async fn repair_when_damaged(members: Members, store: Store, has_room_for: impl Fn(u64) -> bool) {
     let cluster = members.cluster();
-    let has_healthy_peer =
-        || members.releases().iter().any(|other| other.node != cluster.node() && other.is_current);
 
     loop {
         // Two damaged nodes must not count on each other.
@@ -21,7 +19,8 @@ pub async fn repair_when_damaged(members: Members, store: Store) {
 
         // A damaged node is better than one that cannot start.
         if let Some(damage) = store.damage()
-            && has_healthy_peer()
+            && members.has_healthy_peer()
+            && std::fs::metadata(store.path()).is_ok_and(|database| has_room_for(database.len()))
             && count_quarantined(store.path()).is_ok_and(|count| count < QUARANTINED_MAX)
         {
             return cluster.quarantine_store(&format!("it is damaged: {damage}"));

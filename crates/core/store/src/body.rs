@@ -6,13 +6,10 @@
 //!   of the content.
 
 use alphorn_model::{Record, Seq, feature_level};
-use rusqlite::{
-    Connection,
-    types::{FromSql, FromSqlResult, ValueRef},
-};
+use rusqlite::types::{FromSql, FromSqlResult, ValueRef};
 use zlib_rs::{Deflate, DeflateFlush, Inflate, InflateFlush, Status, crc32::crc32};
 
-use crate::{Reader, Result, StoreError};
+use crate::{Result, StoreError};
 
 const DEFLATED: u8 = 1;
 const CHECKSUMMED: u8 = 2;
@@ -85,10 +82,6 @@ pub(crate) struct BodyFormat {
 }
 
 impl BodyFormat {
-    pub(crate) fn of_log(connection: &Connection) -> Result<Self> {
-        Ok(Self { has_checksum: Reader::new(connection, None).feature_level()? >= feature_level::FIFTH })
-    }
-
     /// Follows an accepted record. The one that raises the level is the first with a checksum.
     pub(crate) fn follow(&mut self, record: &Record) {
         self.has_checksum |= feature_level::raised_by(record) >= Some(feature_level::FIFTH);

@@ -7,6 +7,7 @@ mod mend;
 mod replace;
 mod replay;
 mod snapshots;
+mod table_hashes;
 
 use std::path::Path;
 

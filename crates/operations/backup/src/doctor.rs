@@ -97,7 +97,7 @@ fn unreachable(status: &Status) -> Option<Finding> {
 fn rehearsal(config: &Config, status: &Status, target: &str) -> Finding {
     let Some(at) = status.last_success_at_ms.filter(|_| !status.last_success_outdated) else {
         let found = match status.last_success_outdated {
-            true => "no restore was rehearsed since the backup began anew",
+            true => "no restore was rehearsed since the backup began again",
             false => "no restore was rehearsed yet",
         };
         let remedy = match config.data_dir.join(crate::own_rehearsal::KEY_FILE).exists()

@@ -6,26 +6,22 @@ use std::{fmt, io, path::PathBuf, sync::Arc, time::Duration};
 
 use alphorn_engine::{Engine, supervise};
 use alphorn_host::checks::Check;
-use alphorn_host::data_dir::{FETCHING_FILES, read_text, write_file};
+use alphorn_host::data_dir::{FETCHING_FILES, read_text};
 use alphorn_host::doctor::Finding;
 use alphorn_host::node::Node;
 use alphorn_maintenance::files::FileStore;
 use alphorn_media::storage::{SharedStore, SharedStoreReader};
 use alphorn_media::{BlobKey, StorageError};
-use alphorn_object_storage::S3Access;
 use alphorn_store::MediaRow;
 use bytes::Bytes;
 use futures_util::future::{BoxFuture, try_join_all};
 use futures_util::{FutureExt as _, StreamExt as _, stream};
-use parking_lot::Mutex;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
-use tokio::sync::Notify;
 use tokio_util::io::StreamReader;
 
 use crate::{
     Archive, Backups, KeyFile, Target,
     error::{BackupError, Result, blocking},
+    file_order::{FileOrder, FileProgress},
     names::file_part,
     snapshot::PART_BYTES,
 };
@@ -36,25 +32,7 @@ const FILES_PER_STEP: usize = 64;
 const FILES_AT_ONCE: usize = 4;
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 
-/// From where files are fetched, and how far that is.
-#[derive(Clone, Serialize, Deserialize)]
-pub(crate) struct FileOrder {
-    /// The text of a key file.
-    pub(crate) key: String,
-    pub(crate) target: String,
-    pub(crate) access: Option<S3Access>,
-    /// Whether the files that the server has are read, to find damaged ones.
-    pub(crate) verifies: bool,
-    /// The last media id that is done, and the number of those.
-    pub(crate) after: String,
-    pub(crate) done: u64,
-}
-
 impl FileOrder {
-    pub(crate) fn save(&self, path: &std::path::Path) -> Result<()> {
-        write_file(path, &serde_json::to_vec(self)?, 0o600).map_err(BackupError::impossible)
-    }
-
     fn open(&self, engine: &Engine) -> Result<Archive> {
         let mut target = Target::new(&self.target, self.access.as_ref())?;
         target.ignore_mute();
@@ -62,44 +40,6 @@ impl FileOrder {
         let mut archive = Archive::new(target, KeyFile::parse(&self.key)?, engine.now_ms());
         archive.is_patient = false;
         Ok(archive)
-    }
-}
-
-/// How far the fetching of uploaded files is.
-#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
-pub struct FileProgress {
-    /// The number of files that are done.
-    pub done: u64,
-    /// The number of all files.
-    pub all: u64,
-    /// Why it does not continue now.
-    pub error: Option<String>,
-}
-
-impl fmt::Display for FileProgress {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            formatter,
-            "{} of {} uploaded files are back from the backup",
-            self.done.min(self.all),
-            self.all
-        )?;
-        self.error.iter().try_for_each(|error| write!(formatter, ", and the others wait: {error}"))
-    }
-}
-
-/// What the task shares with the rest of the service.
-#[derive(Default)]
-pub(crate) struct FileRestore {
-    progress: Mutex<Option<FileProgress>>,
-    /// An order that replaces the current one.
-    next: Mutex<Option<FileOrder>>,
-    ordered: Notify,
-}
-
-impl FileRestore {
-    pub(crate) fn progress(&self) -> Option<FileProgress> {
-        self.progress.lock().clone()
     }
 }
 
@@ -191,9 +131,12 @@ impl Backups {
             *self.file_restore.progress.lock() = Some(progress.clone());
 
             // A mute server only reads from its bucket, and cannot add the files that it lacks.
-            if store.location().is_some() && !self.storage.has_bucket() {
-                tokio::time::sleep(RETRY_INTERVAL).await;
-                continue;
+            if store.location().is_some()
+                && (alphorn_egress::check_unmuted().is_err() || !self.storage.has_bucket())
+            {
+                return Err(BackupError::impossible(
+                    "the server writes to its bucket only after `alphorn backup resume`",
+                ));
             }
 
             let Some(last) = rows.last() else { return self.finish_order().await };

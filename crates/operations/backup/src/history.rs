@@ -60,14 +60,14 @@ pub(crate) fn last_proof(reader: &Reader<'_>) -> Result<Option<Report>, StoreErr
     Ok(entry.and_then(|entry| serde_json::from_value(entry.action.details.into()).ok()))
 }
 
-/// Returns true if the last successful rehearsal says nothing about the present backup, because that has begun anew since.
+/// Returns true if the last successful rehearsal says nothing about the present backup, because that has begun again since.
 pub(crate) fn is_proof_outdated(reader: &Reader<'_>) -> Result<bool, StoreError> {
     let Some(proof) = latest(reader, REHEARSAL_PASSED, 1)?.pop() else { return Ok(false) };
-    let begins_anew = |plan: &AuditEntry| {
+    let begins_again = |plan: &AuditEntry| {
         plan.entry > proof.entry && plan.action.details.get("new_chain").is_some_and(|is| is == true)
     };
 
-    Ok(latest(reader, PLAN, PLANS_MAX)?.iter().any(begins_anew) || are_objects_missing(reader)?)
+    Ok(latest(reader, PLAN, PLANS_MAX)?.iter().any(begins_again) || are_objects_missing(reader)?)
 }
 
 /// Returns true if the target has lost something since the last successful rehearsal.

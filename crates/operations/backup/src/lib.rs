@@ -10,6 +10,7 @@ pub mod cli;
 pub mod doctor;
 mod erasures;
 mod error;
+mod file_order;
 mod file_restore;
 mod first_plan;
 mod follower;

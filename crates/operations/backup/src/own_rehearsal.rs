@@ -21,7 +21,7 @@ use crate::{
 pub(crate) const KEY_FILE: &str = "rehearsal.key";
 const WORK_FOLDER: &str = "rehearsal";
 const RETRY_INTERVAL: Duration = Duration::from_secs(3_600);
-/// The same, while the backup has begun anew and is not proven yet.
+/// The same, while the backup has begun again and is not proven yet.
 const RENEWAL_INTERVAL: Duration = Duration::from_secs(300);
 const DURATION_MAX: Duration = Duration::from_secs(12 * 3_600);
 

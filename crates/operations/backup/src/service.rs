@@ -15,7 +15,7 @@ use tokio::sync::{Notify, watch};
 use crate::{
     alarm,
     error::Result,
-    file_restore::FileRestore,
+    file_order::FileRestore,
     history::{self, PLAN, PLAN_SETTING, UNMUTE},
     plan::{Plan, PlanRequest},
     segment::IdentityFiles,

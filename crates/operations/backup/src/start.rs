@@ -22,7 +22,7 @@ use axum::routing::post;
 use axum::{Json, Router};
 use serde::{Deserialize, Serialize};
 
-use crate::file_restore::FileOrder;
+use crate::file_order::FileOrder;
 use crate::inspection::Depth;
 use crate::{BackupError, Backups, Host, IdentityFiles, PlanRequest};
 

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use crate::{
     alarm::Alarm,
-    file_restore::FileProgress,
+    file_order::FileProgress,
     history::{self, REHEARSAL_AGE_MS_MAX, REHEARSAL_FAILED, REHEARSAL_PASSED},
     plan::Plan,
     report::Report,
@@ -65,7 +65,7 @@ pub struct Status {
     pub lock_verified: Option<bool>,
     /// When the last successful rehearsal ended.
     pub last_success_at_ms: Option<TimestampMs>,
-    /// Whether the backup has begun anew since then, so that this rehearsal does not count any more.
+    /// Whether the backup has begun again since then, so that this rehearsal does not count any more.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub last_success_outdated: bool,
     /// How far this node is, while it fetches uploaded files from a backup.

@@ -14,7 +14,7 @@ use std::time::Duration;
 use alphorn_engine::{Engine, supervise};
 use alphorn_host::node::{Node, after_unmute};
 use alphorn_host::os;
-use alphorn_media::storage::{Buckets, Storage};
+use alphorn_media::storage::Storage;
 use alphorn_model::fact::AdministrationFact;
 use alphorn_model::{Fact, Refusal};
 use tokio::sync::{Mutex, Notify};
@@ -114,18 +114,14 @@ impl Files {
             return Ok(setting);
         }
 
-        // Words must flow even if the files cannot.
+        // A mute server may be a copy for tests, which must only read the real server's files.
         let (opened, failure) = match setting.open_each(self.engine.signer(), is_muted) {
             Ok(opened) => (opened, None),
             Err(error) => ([None, None], Some(error.to_string())),
         };
         let buckets: Vec<_> = opened.iter().flatten().cloned().collect();
 
-        // A mute server may be a copy for tests, which must only read the real server's files.
-        self.storage.set_buckets(match is_muted {
-            true => Buckets { current: None, former: buckets.iter().map(BucketFiles::shared).collect() },
-            false => setting::buckets_of(&opened),
-        });
+        self.storage.set_buckets(setting::buckets_of(&opened));
         self.storage.request_trimming();
 
         *applied = Applied { setting: setting.clone(), is_muted, buckets, failure };

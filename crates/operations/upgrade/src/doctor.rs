@@ -185,7 +185,10 @@ async fn check_replicas(config: &Config) -> Finding {
 }
 
 fn check_backup(config: &Config, status: &UpgradeStatus) -> Option<Finding> {
-    if let Some(problem) = alphorn_backup::doctor::check_target(config) {
+    // It blocks on a runtime of its own.
+    let target =
+        std::thread::scope(|scope| scope.spawn(|| alphorn_backup::doctor::check_target(config)).join());
+    if let Ok(Some(problem)) = target {
         return Some(problem);
     }
     if status.lacks_rehearsal {

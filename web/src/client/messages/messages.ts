@@ -12,6 +12,7 @@ import {
     type ThreadPosition,
     type Urgency,
 } from "../../model/compose.ts";
+import { fileAddresses } from "../../model/fileAddresses.ts";
 import { jsonBytes, CONTENT_BYTES_MAX, splitText } from "../../model/splitText.ts";
 import type { MessageItem, Person, Reaction } from "../../model/timeline.ts";
 import { WritableStore } from "../../model/store.ts";
@@ -20,7 +21,7 @@ import { eventToItem, personOf } from "../timeline/eventToItem.ts";
 import { toFailure } from "../failures.ts";
 import type { MessageFiles } from "../media/messageFiles.ts";
 import { serverNow } from "../serverTime.ts";
-import type { AttachedFile } from "../../continuity/outbox/item.ts";
+import { type AttachedFile, COPIED_FILES } from "../../continuity/outbox/item.ts";
 import type { SessionOutbox } from "./outbox.ts";
 import { roomLifetime } from "../timeline/messageLifetime.ts";
 import type { Keyring } from "../keyring/keyring.ts";
@@ -95,6 +96,15 @@ export class Messages {
 
     send(roomId: string, type: string, content: Content): Promise<string> {
         return this.outbox.submit(roomId, type, content);
+    }
+
+    /** Sends the copy of a message. In an encrypted room, it gets its own files, which have its lifetime. */
+    forward(roomId: string, type: string, content: Content): Promise<string> {
+        const isEncrypted = this.client.getRoom(roomId)?.hasEncryptionStateEvent() ?? true;
+        const needsCopies = isEncrypted && type === "m.room.message" && fileAddresses(content).length > 0;
+        const parts = needsCopies ? [{ part: COPIED_FILES, name: "", blob: new Blob() }] : [];
+
+        return this.outbox.submit(roomId, type, content, parts);
     }
 
     /** Sends a message with a file. The file is uploaded first. */

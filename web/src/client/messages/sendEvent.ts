@@ -1,6 +1,6 @@
 /** Sends an event with the transaction id under which it was stored, encrypted if the room requires it. */
 import { EventStatus, MatrixEvent, Method, type MatrixClient, type Room } from "matrix-js-sdk";
-import { PRIORITY, urgencyOf } from "../../model/compose.ts";
+import { OWN_FILES, PRIORITY, urgencyOf } from "../../model/compose.ts";
 import { WRITTEN_AFTER } from "../../model/keyRepair.ts";
 import { Failure } from "../failures.ts";
 import { isSharedComputer } from "../session/sharedComputer.ts";
@@ -44,9 +44,10 @@ export async function encryptedIfRequired(
         .getLiveTimeline()
         .getEvents()
         .findLast(({ status }) => status === null);
+    const { [OWN_FILES]: files, ...message } = content;
     const event = new MatrixEvent({
         type,
-        content: encrypts ? { ...content, [WRITTEN_AFTER]: latest?.getId() } : content,
+        content: encrypts ? { ...message, [WRITTEN_AFTER]: latest?.getId() } : message,
         room_id: room.roomId,
         event_id: `~${room.roomId}:${txnId}`,
         sender: client.getSafeUserId(),
@@ -59,6 +60,7 @@ export async function encryptedIfRequired(
         const mentionsRoom = (content["m.mentions"] as { room?: unknown } | undefined)?.room === true;
         if (urgencyOf(content) || mentionsRoom)
             event.getWireContent()[PRIORITY] = urgencyOf(content) ? "urgent" : "everybody";
+        if (files) event.getWireContent()[OWN_FILES] = files;
     }
     return event;
 }

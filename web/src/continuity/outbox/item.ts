@@ -51,6 +51,9 @@ export interface AttachedFile {
     blob: Blob;
 }
 
+/** A part without bytes. It stands for the files that the content refers to, which the server copies. */
+export const COPIED_FILES = "copies";
+
 /** An event that is added to the outbox. */
 export interface Draft {
     roomId: string;

@@ -95,7 +95,7 @@ export default function ForwardDialog({
                 message.content,
                 t("messages.forwardedFrom", { name: message.sender.name, time }),
             ))
-                await client.messages.send(target, type, content);
+                await client.messages.forward(target, type, content);
         }
         if (comment.trim()) await client.messages.sendText(target, { text: comment.trim(), mentions: [] });
     };

@@ -33,7 +33,8 @@ impl Storage {
     pub async fn read_part(&self, part: &UploadPart) -> Result<BlobRead, StorageError> {
         let path = ObjectPath::original(&part.key);
         if !self.0.files.contains(&path).await? {
-            self.fetch_from(self.stores(), &path, &part.sha256).await?;
+            // The client sends again what only a former home has.
+            self.fetch_from(Vec::from_iter(self.home()), &path, &part.sha256).await?;
         }
 
         self.0.files.read(&path, None).await

@@ -127,22 +127,44 @@ impl Storage {
 
     /// Gives a new file to its home. If that fails, the upload fails, and no copy remains.
     pub(super) async fn share_upload(&self, path: &ObjectPath, size_bytes: u64) -> Result<(), StorageError> {
-        let Some(home) = self.home() else { return Ok(()) };
+        if self.home().is_none() {
+            return Ok(());
+        }
         self.0.growth.add(size_bytes);
 
         // A client that hangs up must not interrupt this, which would leave pieces without a name.
-        let (files, path) = (self.0.files.clone(), path.clone());
+        let (storage, path) = (self.clone(), path.clone());
         let sharing = tokio::spawn(async move {
-            let stored =
-                async { home.put(path.as_str().to_owned(), files.open_file(&path).await?).await }.await;
+            let stored = storage.put_in_home(&path).await;
             if stored.is_err() {
                 // If this fails too, garbage collection retries.
-                let _result = files.delete(&path).await;
+                let _result = storage.0.files.delete(&path).await;
             }
             stored
         });
 
         sharing.await.map_err(|error| StorageError::Unavailable(error.into()))?
+    }
+
+    /// Repeats it if the home has changed in the meantime, because a move does not know of this file yet.
+    async fn put_in_home(&self, path: &ObjectPath) -> Result<(), StorageError> {
+        let mut served: Option<AnyStore> = None;
+
+        while let Some(home) =
+            self.home().filter(|home| !served.as_ref().is_some_and(|last| Arc::ptr_eq(last, home)))
+        {
+            // The cache may have dropped the file since the former home has it.
+            if served.is_some() && !self.0.files.contains(path).await? {
+                return Err(StorageError::Unavailable(
+                    "the store of files has changed during the upload".into(),
+                ));
+            }
+
+            home.put(path.as_str().to_owned(), self.0.files.open_file(path).await?).await?;
+            served = Some(home);
+        }
+
+        Ok(())
     }
 
     pub(super) async fn fetch_if_missing(&self, path: &ObjectPath) -> Result<(), StorageError> {

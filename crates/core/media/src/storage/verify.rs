@@ -67,7 +67,7 @@ impl Storage {
 
         let verified = async {
             let home = self.home();
-            if self.stores().is_empty() || self.0.files.contains(&path).await? {
+            if home.is_none() || self.0.files.contains(&path).await? {
                 self.ensure_intact_copy(&path).await?;
             }
 

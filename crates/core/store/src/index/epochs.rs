@@ -20,6 +20,13 @@ pub struct Epoch {
     pub records_lost: bool,
 }
 
+impl crate::body::BodyFormat {
+    /// Returns the format that the feature level of the log allows.
+    pub(crate) fn of_log(connection: &rusqlite::Connection) -> Result<Self> {
+        Ok(Self { has_checksum: Reader::new(connection, None).feature_level()? >= feature_level::FIFTH })
+    }
+}
+
 impl Reader<'_> {
     /// Returns all epochs except the first, in order.
     pub fn epochs(&self) -> Result<Vec<Epoch>> {

@@ -7,7 +7,7 @@ use alphorn_model::{Digest, Seq};
 use rusqlite::{Connection, params_from_iter, types::Value};
 use sha2::{Digest as _, Sha256};
 
-use super::{check::TableHashes, discard, remove_database};
+use super::{discard, remove_database, table_hashes::TableHashes};
 use crate::{
     Reader, Result, StoreError,
     body::Body,
@@ -207,9 +207,13 @@ fn read_log(
     if horizon.checksum != Digest::default() || last < horizon.seq {
         return damaged("a record in the compacted part of the log is missing or damaged");
     }
-    if Reader::new(connection, None).meta(DIGEST)?.is_some_and(|stored| stored != encode_hex(&horizon.digest))
-    {
+    let of_cluster = Reader::new(connection, None).meta(DIGEST)?;
+    if of_cluster.as_ref().is_some_and(|stored| *stored != encode_hex(&horizon.digest)) {
         return damaged("the log differs from the cluster's log");
+    }
+    // Another node may have backed up its damaged copy.
+    if has_changed && of_cluster.is_some() {
+        return Err(StoreError::Inconsistent("the backup differs from the cluster's log".to_owned()));
     }
     if has_changed {
         return damaged("the log differs from what was backed up");

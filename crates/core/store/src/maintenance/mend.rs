@@ -8,7 +8,7 @@
 
 use std::{collections::BTreeMap, path::Path};
 
-use alphorn_model::{Digest, Position, Record, Seq, TimestampMs, data_map::Category};
+use alphorn_model::{Digest, Fact, Position, Record, Seq, TimestampMs, data_map::Category, fact::LogFact};
 use rusqlite::Connection;
 use serde::Serialize;
 use sha2::{Digest as _, Sha256};
@@ -107,14 +107,18 @@ impl Mending<'_> {
 
         for number in 1..=pages.count() {
             for (seq, body) in pages.rows(number) {
-                let is_record = |json: Vec<u8>| body.has_checksum() || decode(seq, &json).is_ok();
-                if !body.json(seq).is_ok_and(is_record) {
+                let Ok(json) = body.json(seq) else { continue };
+                if !body.has_checksum() && decode(seq, &json).is_err() {
                     continue;
                 }
 
                 if seq > self.restored_up_to {
                     insert.execute((seq, &body.0))?;
-                } else if last_shared.as_ref().is_none_or(|(last, _)| seq > *last) {
+                } else if begins_epoch(seq, &json) {
+                    self.check_history(seq, &body)?;
+                } else if last_shared.as_ref().is_none_or(|(last, _)| seq > *last)
+                    && Reader::new(self.target, None).stored_body(seq)?.is_some()
+                {
                     last_shared = Some((seq, body));
                 }
             }
@@ -130,13 +134,15 @@ impl Mending<'_> {
     fn check_history(&self, seq: Seq, body: &Body) -> Result<()> {
         let own = decode(seq, &body.json(seq)?)?;
 
-        match Reader::new(self.target, None).record(seq)? {
-            // In a record without a checksum, one of the two may be damaged.
-            Some(other) if other.id != own.id && (body.has_checksum() || other.time != own.time) => {
-                Err(StoreError::Damaged(format!("the backup has another history: its record {seq} differs")))
-            }
-            _ => Ok(()),
+        // In a record without a checksum, one of the two may be damaged.
+        let is_same = |other: std::sync::Arc<Record>| {
+            other.id == own.id || (!body.has_checksum() && other.time == own.time)
+        };
+        if Reader::new(self.target, None).record(seq)?.is_some_and(is_same) {
+            return Ok(());
         }
+
+        Err(StoreError::Damaged(format!("the backup has another history: its record {seq} differs")))
     }
 
     fn run(mut self, progress: &mut impl FnMut(u64, u64)) -> Result<Loss> {
@@ -266,7 +272,7 @@ impl Mending<'_> {
         Ok(horizon.checksum == Digest::default())
     }
 
-    /// Makes the gaps up to a record count as compacted. The digest of the log begins anew there.
+    /// Makes the gaps up to a record count as compacted. The digest of the log begins again there.
     fn move_horizon(&self, seq: Seq) -> Result<()> {
         let transaction = self.target.unchecked_transaction()?;
         transaction.execute("DELETE FROM spent", [])?;
@@ -320,6 +326,14 @@ impl Mending<'_> {
             })
         })
     }
+}
+
+/// Each restore writes such a record, and compaction never removes it.
+fn begins_epoch(seq: Seq, json: &[u8]) -> bool {
+    let is_beginning = |fact: &Fact| matches!(fact, Fact::Log(LogFact::EpochBegan { .. }));
+
+    String::from_utf8_lossy(json).contains("epoch_began")
+        && decode(seq, json).is_ok_and(|record| record.facts.iter().any(is_beginning))
 }
 
 fn for_each_body(

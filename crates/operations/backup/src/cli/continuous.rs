@@ -170,7 +170,7 @@ fn wait_for(config: &Config) -> anyhow::Result<Status> {
         return Ok(written);
     }
 
-    // If the target has lost something, the server begins anew.
+    // If the target has lost something, the server begins again.
     let status = inspected(config, Depth::Thorough)?;
     if status.complete { Ok(status) } else { wait_until_written(config) }
 }

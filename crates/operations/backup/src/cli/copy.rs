@@ -90,14 +90,18 @@ pub(crate) fn backup(config: &Config, output: Output, dir: &Path) -> anyhow::Res
     verified.with_context(|| {
         format!("the copy in {} is no valid backup: run `alphorn store check`", dir.display())
     })?;
-    remember_time(root, manifest.made_at_ms);
     let bucket = FileStore::at(&copied).ok().and_then(|store| store.location().map(str::to_owned));
+    // Without its files, the copy must not silence the warning about a missing backup.
+    let is_complete = bucket.is_none();
+    if is_complete {
+        remember_time(root, manifest.made_at_ms);
+    }
     if let Some(place) = bucket.or_else(|| cluster::is_node(config).then(|| "the cluster".to_owned())) {
         eprintln!(
             "warning: uploaded files live in {place}, and this copy has only those that this machine has cached"
         );
     }
-    if cluster::is_node(config) {
+    if cluster::is_node(config) && is_complete {
         report_to_cluster(config, &manifest.server_name, manifest.records);
     }
     let result = json!({

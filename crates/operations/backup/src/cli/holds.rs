@@ -49,7 +49,10 @@ pub(super) async fn repeat(
 }
 
 async fn latest_holds(archive: &Archive, scratch: &Path, is_quiet: bool) -> anyhow::Result<Vec<StoredHold>> {
-    archive.restore_database(None, scratch, is_quiet).await?;
+    let log = archive.restore_database(None, scratch, is_quiet).await?;
+    let is_latest = archive.snapshots().await?.last().is_some_and(|newest| newest.chain == log.chain);
+    anyhow::ensure!(is_latest, "the end of the backup is damaged: {}", log.warnings.join("; "));
+
     maintenance::set_cluster_at(scratch, None)?;
     holds_in_force(scratch)
 }

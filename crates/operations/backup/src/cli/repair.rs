@@ -63,9 +63,12 @@ pub fn repair(config: &Config, output: Output, options: &RepairOptions) -> anyho
     let repaired =
         repaired.with_context(|| format!("the log is damaged ({damage}), and nothing was changed"))?;
 
+    // The backup begins a new chain. Its state would not match the mended log.
+    let state = config.data_dir.join(NAME);
+    if state.exists() {
+        std::fs::remove_dir_all(&state).with_context(|| format!("cannot delete {}", state.display()))?;
+    }
     maintenance::replace_keeping(&path, &new, &kept).context("cannot replace the database")?;
-    // The backup begins a new chain with a snapshot.
-    drop(std::fs::remove_dir_all(config.data_dir.join(NAME)));
 
     let Repaired { records, restored_up_to, loss, warnings } = &repaired;
     let result = json!({

@@ -52,6 +52,8 @@ pub(crate) fn restore(
         epoch::start(&database, cluster::number(config))?;
         // Otherwise the copy would write to the real server's backups, and delete from them.
         is_mute |= Store::open(&database, true, Arc::new(()))?.0.read(crate::has_plan)?;
+        // It would also delete the newer files from the real server's bucket.
+        is_mute |= alphorn_maintenance::files::FileStore::at(&database)?.uses_bucket();
     }
     let has_list = !erasures.is_empty();
     let replayed = replay::replay(root, erasures)?;

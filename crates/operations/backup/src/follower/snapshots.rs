@@ -100,13 +100,8 @@ impl Follower {
 
     async fn copy_database(&self, backed_up: Option<Checkpoint>) -> Result<(File, Checkpoint)> {
         // Reading the whole log again would not help.
-        let refusal = |why| {
-            BackupError::impossible(format!(
-                "no snapshot is made of a damaged log ({why}): see `alphorn doctor`"
-            ))
-        };
         if let Some(why) = self.log_damage.get() {
-            return Err(refusal(why));
+            return Err(BackupError::impossible(why));
         }
 
         // A killed server may have left its copy.
@@ -116,12 +111,19 @@ impl Follower {
         }
         self.check_space(tokio::fs::metadata(store.path()).await?.len())?;
 
-        match blocking(move || copy(&store, backed_up)).await {
+        let why = match blocking(move || copy(&store, backed_up)).await {
             Err(BackupError::Store(error)) if error.is_damage() => {
-                Err(refusal(self.log_damage.get_or_init(|| error.to_string())))
+                format!("no snapshot is made of a damaged log ({error}): see `alphorn doctor`")
             }
-            copied => copied,
-        }
+            Err(BackupError::Store(alphorn_store::StoreError::Inconsistent(why))) => {
+                format!(
+                    "{why}: run `alphorn store check` on each node, and then `alphorn backup plan --new-chain`"
+                )
+            }
+            copied => return copied,
+        };
+
+        Err(BackupError::impossible(self.log_damage.get_or_init(|| why)))
     }
 
     fn check_space(&self, copy_bytes: u64) -> Result<()> {

@@ -287,6 +287,12 @@ impl SharedStore for BucketFiles {
         let this = self.clone();
 
         async move {
+            if this.0.is_read_only {
+                return Err(unavailable(
+                    "a mute server does not write to its bucket: run `alphorn backup resume`",
+                ));
+            }
+
             let sent = Box::pin(this.send(&name, file)).await;
             *this.0.refuses_writes.lock() = sent.is_err();
             sent
@@ -331,7 +337,15 @@ impl SharedStore for BucketFiles {
         let this = self.clone();
 
         async move {
-            if this.0.is_read_only || this.watched(this.0.bucket.delete(&name)).await? {
+            if this.0.is_read_only {
+                return Ok(());
+            }
+
+            // If the bucket has got another marker, it may be the new home of this very file.
+            let outage = this.0.outage.lock().clone();
+            outage.map_or(Ok(()), Err).map_err(unavailable)?;
+            this.read_marker().await.map_err(unavailable)?;
+            if this.watched(this.0.bucket.delete(&name)).await? {
                 return Ok(());
             }
 

@@ -30,6 +30,9 @@ pub enum FilesCommand {
         /// https://HOST/BUCKET/PREFIX of an S3 server, or `embedded` for Alphorn's own machines.
         #[arg(long, value_name = "STORE")]
         to: String,
+        /// Give up the former bucket, because it is lost. `alphorn backup fetch` then brings its files back.
+        #[arg(long)]
+        abandon_former: bool,
     },
 }
 
@@ -55,7 +58,9 @@ pub fn files(config: &Config, output: Output, command: &FilesCommand) -> anyhow:
             let status: Status = ask(config, &Request::Status)?;
             output.print(&serde_json::to_value(&status)?, |_| describe(&status))
         }
-        FilesCommand::Move { to } => move_files(config, output, to.trim().trim_end_matches('/')),
+        FilesCommand::Move { to, abandon_former } => {
+            move_files(config, output, to.trim().trim_end_matches('/'), *abandon_former)
+        }
     }
 }
 
@@ -76,7 +81,7 @@ fn describe(status: &Status) -> String {
     )
 }
 
-fn move_files(config: &Config, output: Output, to: &str) -> anyhow::Result<()> {
+fn move_files(config: &Config, output: Output, to: &str, abandons_former: bool) -> anyhow::Result<()> {
     let mut bucket = None;
     if to != EMBEDDED {
         anyhow::ensure!(
@@ -88,6 +93,9 @@ fn move_files(config: &Config, output: Output, to: &str) -> anyhow::Result<()> {
     }
 
     let begun: Status = ask(config, &Request::Begin(bucket))?;
+    if abandons_former {
+        ask::<Status>(config, &Request::Abandon)?;
+    }
     if !output.json {
         eprintln!(
             "New files go there from now on. If you interrupt this command, run it again to move the rest."

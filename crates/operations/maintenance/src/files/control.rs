@@ -32,6 +32,8 @@ pub(super) enum Request {
     Lost,
     /// Makes a bucket the home of files, or else the embedded store.
     Begin(Option<(String, S3Access)>),
+    /// Gives up the bucket from which files are being moved.
+    Abandon,
     /// Moves the files after a media id to the home with this id.
     Step {
         home: Option<String>,
@@ -79,6 +81,7 @@ async fn respond(State(files): State<Files>, Json(request): Json<Request>) -> Re
         Request::Status => response(files.status().await),
         Request::Lost => response(files.lost().await),
         Request::Begin(bucket) => response(Box::pin(files.begin(bucket)).await),
+        Request::Abandon => response(files.abandon().await),
         // An interrupted command must not leave half of an upload.
         Request::Step { home, after } => {
             response(tokio::spawn(files.step(home, after)).await.unwrap_or_else(|error| Err(failed(error))))
@@ -122,6 +125,15 @@ impl Files {
 
         let target = new.as_ref().map_or("embedded", |new| &new.location).to_owned();
         self.change("server.move_files", &target, move |current| moving_to(current, new.clone())).await
+    }
+
+    async fn abandon(&self) -> Result<Status, Refusal> {
+        let Some(former) = self.apply().await?.former else { return self.status().await };
+
+        self.change("server.abandon_files", &former.location, |current| {
+            Ok(FileStore { former: None, ..current })
+        })
+        .await
     }
 
     async fn finish(&self, home: Option<String>) -> Result<Status, Refusal> {
@@ -209,6 +221,11 @@ fn moving_to(current: FileStore, new: Option<StoredBucket>) -> Result<FileStore,
     // Only the address or the access key changes.
     if current.home_id() == id {
         return Ok(FileStore { bucket: new, ..current });
+    }
+
+    // The bucket was emptied or has lost its marker, and cannot be its own former home.
+    if new.as_ref().is_some_and(|new| current.location() == Some(&new.location)) {
+        return Ok(FileStore { bucket: new, is_moving: true, ..current });
     }
 
     if let Some(former) = current.former.as_ref().filter(|former| Some(former.id.as_str()) != id) {

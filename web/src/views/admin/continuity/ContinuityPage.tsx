@@ -33,6 +33,7 @@ const ALARMS = {
     rehearsal_failed: ["adminContinuity.rehearsalFailed", "adminContinuity.rehearsalFailedText"],
     rehearsal_overdue: ["adminContinuity.overdue", "adminContinuity.overdueText"],
     lock_broken: ["adminContinuity.lockBroken", "adminContinuity.lockBrokenText"],
+    objects_missing: ["adminContinuity.objectsMissing", "adminContinuity.objectsMissingText"],
 } as const;
 
 function formatDuration(ms: number, language: string): string {

@@ -11,14 +11,21 @@ const SUBJECTS: Record<string, TranslationKey> = {
     calls: "adminReadiness.checkCalls",
     certificate: "adminReadiness.checkCertificate",
     clock: "adminReadiness.checkClock",
+    database: "adminReadiness.checkDatabase",
     directory: "adminReadiness.checkDirectory",
     disk: "adminReadiness.checkDisk",
     dns: "adminReadiness.checkDns",
+    "file space": "adminReadiness.checkFileSpace",
+    files: "adminReadiness.checkFiles",
     push: "adminReadiness.checkPush",
     replica: "adminReadiness.checkReplica",
+    restore: "adminReadiness.checkRestore",
     "sign-in": "adminReadiness.checkSignIn",
     sms: "adminReadiness.checkSms",
 };
+
+/** It has its own line, so that accepting it hides no other gap of the backup. */
+const DELETABLE = "backup/deletable";
 
 const IP_ADDRESS = /^[\d.:]+$|:.*:/;
 
@@ -36,6 +43,8 @@ function translated({ id, grade, values, services }: Finding): [TranslationKey, 
     switch (id.split("@")[0]) {
         case "sign-in":
             return "count" in values ? ["adminReadiness.canSignIn", "adminReadiness.canSignInText"] : null;
+        case DELETABLE:
+            return ["adminReadiness.deletable", "adminReadiness.deletableText"];
         case "sign-in/offline":
             return ["adminReadiness.canSignIn", "adminReadiness.canSignInOffline"];
         case "phones/offline":
@@ -82,15 +91,17 @@ export function todayLines(
     language: Language,
 ): { lines: LineProps[]; others: LineProps[] } {
     const today = all.filter((finding) => !finding.without_internet);
+    const belongsTo = (line: LineProps, { id, check }: Finding): boolean =>
+        check === line.check && !id.startsWith(DELETABLE);
     const merged = own.map((line): LineProps => {
-        const findings = today.filter(({ check }) => check === line.check);
+        const findings = today.filter((finding) => belongsTo(line, finding));
         const state = worstState(findings.map(stateOf));
         const open = findings.find((finding) => stateOf(finding) === "gap");
         const text = open && line.state !== "gap" ? <FindingText key={open.id} finding={open} /> : line.text;
         return { ...line, findings, text, state: state === "accepted" ? state : worstState([state, line.state]) };
     });
     const [first, last, others]: [LineProps[], LineProps[], LineProps[]] = [[], [], []];
-    for (const finding of today.filter(({ check }) => own.every((line) => line.check !== check))) {
+    for (const finding of today.filter((one) => !own.some((line) => belongsTo(line, one)))) {
         const line = lineOf(finding, t, language);
         if (line.state === "gap" && finding.nature === "fault") first.push(line);
         else (line.state === "gap" || line.state === "accepted" || translated(finding) ? last : others).push(line);

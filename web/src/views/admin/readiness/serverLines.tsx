@@ -38,7 +38,7 @@ function backupLine(status: BackupStatus, t: Translate, language: Language, relo
         };
     const problem = status.errors[0] ?? status.rehearsals[0]?.problem;
     if (problem || status.alarms.length > 0) return gap(t("adminReadiness.backupProblem"), problem ?? "");
-    if (!status.complete || !status.last_success_at_ms)
+    if (!status.complete || !status.last_success_at_ms || status.last_success_outdated)
         return gap(
             t(status.complete ? "adminContinuity.untested" : "adminContinuity.incomplete"),
             t("adminContinuity.untestedText"),

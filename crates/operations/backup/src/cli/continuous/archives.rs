@@ -19,7 +19,7 @@ use tokio::runtime::Runtime;
 use zeroize::Zeroizing;
 
 use crate::cli::{ArchiveAccess, restore};
-use crate::file_restore::FileOrder;
+use crate::file_order::FileOrder;
 use crate::plan::Plan;
 use crate::{Archive, KeyFile, Rehearsal, RestoredLog, Target, check_canary, own_rehearsal, report_lost_key};
 
