@@ -51,8 +51,8 @@ async fn the_scrub_finds_damage_and_one_command_mends_it_and_names_the_loss() {
 
     let (target, away) = (folder.path().join("target"), folder.path().join("away"));
     std::fs::rename(&target, &away).unwrap();
-    let lost = anna.send_text(&room, "2 only here, and damaged").await;
-    anna.send_text(&room, "3 only here").await;
+    anna.send_text(&room, "2 only here").await;
+    let lost = anna.send_text(&room, "3 only here, and damaged").await;
     server.stop().await;
     damage(&server, "Give 10 mg");
     damage(&server, "and damaged");
@@ -60,7 +60,9 @@ async fn the_scrub_finds_damage_and_one_command_mends_it_and_names_the_loss() {
     server.start_again().await;
     until("the scrub finds it", async || doctor(&server).await.contains("does not match its checksum")).await;
     assert!(doctor(&server).await.contains("alphorn store repair"));
-    anna.send_text(&anna.create_room(json!({})).await, "the server still works").await;
+    anna.send_text(&room, "4 meanwhile").await;
+    assert_eq!(anna.sync(None).await.to_string().matches("A message is damaged on the server").count(), 2);
+    assert_eq!(texts(&anna, &room).await.len(), 4);
     server.stop().await;
 
     let before = std::fs::read(server.data_dir().join("alphorn.db")).unwrap();
@@ -76,9 +78,9 @@ async fn the_scrub_finds_damage_and_one_command_mends_it_and_names_the_loss() {
     result_of(&server, "store check").await;
 
     server.start_again().await;
-    anna.send_text(&room, "4 afterwards").await;
-    assert_eq!(texts(&anna, &room).await, ["1 Give 10 mg", "3 only here", "4 afterwards"]);
-    assert_eq!(anna.sync(None).await["rooms"]["join"].as_object().unwrap().len(), 2);
+    anna.send_text(&room, "5 afterwards").await;
+    assert_eq!(texts(&anna, &room).await, ["1 Give 10 mg", "2 only here", "4 meanwhile", "5 afterwards"]);
+    assert!(anna.sync(None).await.to_string().contains("5 afterwards"));
 
     result_of(&server, "backup status --wait").await;
     result_of(&server, &format!("backup rehearse --key {path}/rehearsal.key")).await;

@@ -191,6 +191,14 @@ impl ReadError {
                 Refusal::new(ErrorCode::LimitExceeded, "the request took too long: ask for less at once")
                     .with("retry_after_ms", TIMEOUT_RETRY_MS)
             }
+            Self::Store(error) if error.is_damage() => {
+                tracing::error!(%error, "store read failed");
+                Refusal::new(
+                    ErrorCode::Unknown,
+                    "the server's database is damaged: an administrator has to repair it",
+                )
+                .with_status(500)
+            }
             Self::Store(error) => {
                 tracing::error!(%error, "store read failed");
                 Refusal::internal()

@@ -133,6 +133,11 @@ impl<'a> Reader<'a> {
         error
     }
 
+    /// Returns true for the readers of a running server, which report the damage that they meet.
+    pub(crate) const fn is_shared(&self) -> bool {
+        self.shared.is_some()
+    }
+
     /// Returns true if no record of this snapshot after `seq` has changed the data of a marker. It can also return false
     /// without a change.
     pub(crate) fn is_unchanged(&self, marker: Marker, seq: Seq) -> Result<bool> {

@@ -46,7 +46,11 @@ impl LoadedRoom {
         let mut extremities = Vec::new();
         let mut extremity_events = Vec::new();
         for (id, depth) in reader.extremities(row.nid)? {
-            extremity_events.extend(reader.event_of_graph(&id)?);
+            match reader.event_of_graph(&id) {
+                // Only rooms of the first two versions need more than its id.
+                Err(StoreError::Record { .. }) => {}
+                event => extremity_events.extend(event?),
+            }
             extremities.push((parse_event_id(&id)?, depth));
         }
         // A local user was invited to a room of other servers, or is joining it.

@@ -142,7 +142,9 @@ impl Examination<'_> {
         let sql = "SELECT 1 FROM devices WHERE user = ?1 AND device = ?2 \
                    UNION ALL SELECT 1 FROM dehydrated_devices WHERE user = ?1 AND device = ?2";
 
-        Ok(!self.finds(sql, (user, device))? || self.has_ended(user, &[Ending::Absence(device)])?)
+        // Replacing a dehydrated device also empties the inbox of another device with its id.
+        let endings = [Ending::Absence(device), Ending::DehydratedDevice];
+        Ok(!self.finds(sql, (user, device))? || self.has_ended(user, &endings)?)
     }
 
     /// The verdict on a fact without a row and without evidence. It is examined once more, and then stays.

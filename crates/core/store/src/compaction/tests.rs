@@ -367,7 +367,7 @@ fn a_backup_leaves_out_the_freed_space() {
 fn a_row_that_is_lost_stops_the_round_and_is_rebuilt() {
     for table in ["account_data", "to_device", "one_time_keys", "dehydrated_devices"] {
         let mut pair = Pair::new(FOURTH);
-        for kind in [3, 11, 16] {
+        for kind in [16, 3, 11] {
             pair.of(USERS[2], &json!([pair.fact(kind, 0)]));
         }
         pair.of(USERS[1], &json!([pair.sent(2, "waits")]));

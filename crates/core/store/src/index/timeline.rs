@@ -1,5 +1,7 @@
 //! Timelines: the events of each room in the order of the log, and reading events.
 
+mod stand_in;
+
 use std::borrow::Cow;
 
 use alphorn_model::{
@@ -406,7 +408,12 @@ impl Reader<'_> {
 
     /// Returns the event of a row, and when this server received it.
     pub(super) fn body(&self, row: Row) -> Result<(StoredEvent, TimestampMs)> {
-        let found = self.event_fact(row.pos)?.filter(|(fact, _)| fact.event_id == row.event_id);
+        let found = match self.event_fact(row.pos) {
+            Err(error @ StoreError::Record { .. }) => {
+                return self.stand_in(row.room, row.pos, &row.event_id)?.ok_or(error);
+            }
+            found => found?.filter(|(fact, _)| fact.event_id == row.event_id),
+        };
         let (fact, time) = found.ok_or_else(|| {
             StoreError::Inconsistent(format!("event {} is not at {:?}", row.event_id, row.pos))
         })?;

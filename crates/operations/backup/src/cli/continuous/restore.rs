@@ -135,7 +135,7 @@ impl Restore<'_> {
         let mut log = self.archive.restore_database(at_ms, database, self.output.json).await?;
         if log.emptied > 0 {
             log.warnings.push(format!(
-                "{} messages are empty: they were deleted after the restored time, but before they reached the backup",
+                "messages that are empty, because they were deleted after the restored time but before they reached the backup: {}",
                 log.emptied
             ));
         }
