@@ -214,7 +214,7 @@ impl Compaction {
         if verdict == Verdict::Spent {
             self.unfile(seq, &record)?;
             // The next record of the aggregate names the last one in its precondition.
-            if head(&self.connection, &record.aggregate)? != seq {
+            if self.has_other_head(seq, &record)? {
                 self.forget_hash(horizon, raw)?;
                 self.run("DELETE FROM log WHERE seq = ?1", seq)?;
                 self.removed += 1;
@@ -238,6 +238,17 @@ impl Compaction {
             self.rewritten.push((seq, body));
         }
         Ok(verdict != Verdict::Lasting)
+    }
+
+    /// Returns true if the log confirms that a record is not the last accepted one of its aggregate.
+    fn has_other_head(&self, seq: Seq, record: &Record) -> Result<bool> {
+        if record.prev == Some(gaps::NEVER) {
+            return Ok(true);
+        }
+
+        let head = head(&self.connection, &record.aggregate)?;
+        let later = if head > seq { Reader::new(&self.connection, None).record(head)? } else { None };
+        Ok(later.is_some_and(|later| later.aggregate == record.aggregate))
     }
 
     fn forget_hash(&self, horizon: &mut Horizon, raw: &RawRecord) -> Result<()> {

@@ -46,6 +46,11 @@ fn hash_rows(connection: &Connection, table: &str, columns: &str) -> Result<[u8;
     let width = statement.column_count();
 
     let mut hash = Sha256::new();
+    let names = "SELECT group_concat(name) FROM pragma_table_info(?1)";
+    hash.update(
+        connection.query_row(names, [table], |row| row.get::<_, Option<String>>(0))?.unwrap_or_default(),
+    );
+
     let mut rows = statement.query([])?;
     while let Some(row) = rows.next()? {
         for column in 0..width {

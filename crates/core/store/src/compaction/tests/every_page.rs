@@ -40,7 +40,9 @@ impl Scene {
         let work = |pair: &mut Pair, part: &str| {
             for action in 0..ACTIONS {
                 let [kind, user, fact, number] = [0, 1, 2, 3].map(|index| random(part, 4 * action + index));
-                pair.act(((kind % 73) as u8, user % USERS.len(), fact % 256, number % 256));
+                // The actions in between write void records, which only a cluster has.
+                let kind = if kind % 8 == 0 { 65 } else { kind / 8 % 60 };
+                pair.act((kind as u8, user % USERS.len(), fact % 256, number % 256));
             }
             pair.of(USERS[1], &json!([pair.sent(1, &"a record of several pages ".repeat(400))]));
         };
@@ -100,7 +102,13 @@ impl Scene {
         loss
     }
 
-    /// Returns true if something was lost.
+    /// Returns true if something was lost, and `None` after a failed assertion, so that one run shows all of them.
+    fn try_survive(&self, damaged: &[u8], what: &str) -> Option<bool> {
+        let survived = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| self.survive(damaged, what)));
+
+        survived.inspect_err(|_| println!("failed after {what}")).ok()
+    }
+
     fn survive(&self, damaged: &[u8], what: &str) -> bool {
         let folder = tempfile::tempdir().unwrap();
         let [path, snapshot, scratch] =
@@ -138,7 +146,7 @@ fn all_data_comes_back_or_the_loss_is_named() {
     #[expect(clippy::disallowed_methods, reason = "the test is told how far to search")]
     let every_page = std::env::var("ALPHORN_EVERY_PAGE").ok();
     let seed = every_page.as_deref().unwrap_or("sample");
-    let mut losses = 0;
+    let mut outcomes = Vec::new();
 
     for (number, page) in scene.intact.chunks(PAGE_BYTES).enumerate() {
         let used: Vec<_> = (0..PAGE_BYTES).filter(|at| page[*at] != 0).collect();
@@ -154,13 +162,15 @@ fn all_data_comes_back_or_the_loss_is_named() {
         let (byte, bit) = (used[choice / 8 % used.len()], choice % 8);
         let mut damaged = scene.intact.clone();
         damaged[start + byte] ^= 1 << bit;
-        losses +=
-            usize::from(scene.survive(&damaged, &format!("bit {bit} of byte {byte} in page {}", number + 1)));
+        outcomes
+            .push(scene.try_survive(&damaged, &format!("bit {bit} of byte {byte} in page {}", number + 1)));
 
         damaged[start..start + PAGE_BYTES].fill(0);
-        losses += usize::from(scene.survive(&damaged, &format!("zeros in page {}", number + 1)));
+        outcomes.push(scene.try_survive(&damaged, &format!("zeros in page {}", number + 1)));
     }
 
+    let losses = outcomes.iter().filter(|outcome| **outcome == Some(true)).count();
+    assert!(!outcomes.contains(&None));
     println!("{} pages, {losses} trials with a named loss", scene.intact.len() / PAGE_BYTES);
     assert!(losses > 0, "no trial has hit the records that the backup lacks");
 }
