@@ -115,6 +115,10 @@ pub(crate) fn examine(config: &Config) -> anyhow::Result<Vec<Finding>> {
         alphorn_listener::doctor::name(server_name(config)?.as_deref(), has_sites),
         machine::server(running, &config.data_dir),
     ];
+    if !running {
+        let is_node = node_of(config).is_some();
+        findings.extend(alphorn_maintenance::scrub::check_stopped(&config.data_dir, is_node));
+    }
     findings.extend(runtime.block_on(ports(config, running)));
     for (check, examine) in CHECKS {
         findings.extend(check.complete(examine(config, &runtime), node_of(config)));

@@ -63,7 +63,10 @@ async fn the_scrub_finds_damage_and_one_command_mends_it_and_names_the_loss() {
     anna.send_text(&room, "4 meanwhile").await;
     assert_eq!(anna.sync(None).await.to_string().matches("A message is damaged on the server").count(), 2);
     assert_eq!(texts(&anna, &room).await.len(), 4);
+    let saved = || std::fs::read_to_string(server.data_dir().join("scrub.json")).unwrap_or_default();
+    until("the damage is remembered", async || saved().contains("checksum")).await;
     server.stop().await;
+    assert!(doctor(&server).await.contains("does not match its checksum"));
 
     let before = std::fs::read(server.data_dir().join("alphorn.db")).unwrap();
     let repair = format!("store repair --key {path}/recovery.key");
@@ -78,6 +81,7 @@ async fn the_scrub_finds_damage_and_one_command_mends_it_and_names_the_loss() {
     result_of(&server, "store check").await;
 
     server.start_again().await;
+    assert!(!doctor(&server).await.contains("it is damaged"));
     anna.send_text(&room, "5 afterwards").await;
     assert_eq!(texts(&anna, &room).await, ["1 Give 10 mg", "2 only here", "4 meanwhile", "5 afterwards"]);
     assert!(anna.sync(None).await.to_string().contains("5 afterwards"));

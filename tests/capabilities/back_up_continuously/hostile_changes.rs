@@ -44,7 +44,7 @@ async fn administrators_are_told_of_a_changed_plan() {
 
     result_of(&server, &format!("backup plan --keys {path}/other --keep-days 9")).await;
 
-    wait_for_chat(&root, "--keep-days 9").await;
+    wait_for_chat(&root, "--keep-days: 35 → 9").await;
     wait_for_chat(&root, "do not open new backups").await;
     assert!(!doctor(&server).await.contains("rehearsed at"), "a rehearsal with the old keys still counts");
 }

@@ -18,11 +18,10 @@ pub fn check(config: &Config) -> Vec<Finding> {
     let Ok(status) = inspected(config, Depth::Quick) else { return Vec::new() };
     if let Some(at) = status.muted_restore_ms {
         let found = format!("the server was restored to {}, and notifies nobody", format_time(at));
-        return vec![Finding::problem(
-            "restore",
-            found,
-            "check the server, then run `alphorn backup resume`",
-        )];
+        return vec![
+            Finding::problem("restore", found, "check the server, then run `alphorn backup resume`")
+                .with_runbook("runbooks.md#alphornmuted"),
+        ];
     }
     let Some(plan) = &status.plan else { return machine::last_copy(config).into_iter().collect() };
     let mut findings = Vec::new();
@@ -51,7 +50,9 @@ pub fn check(config: &Config) -> Vec<Finding> {
     // Another node may be writing the backups, and this one must be able to take over.
     findings.extend(unreachable(&status).filter(|_| status.errors.is_empty()));
     if findings.is_empty() {
-        findings.push(rehearsal(config, &status, &plan.target));
+        findings.push(
+            rehearsal(config, &status, &plan.target).with_runbook("runbooks.md#alphornrehearsalmissing"),
+        );
     }
     if !plan.object_lock {
         let found = "anybody who controls this server can delete the backups, as ransomware does";

@@ -191,7 +191,10 @@ impl Backups {
         plan.same_disk = self.is_on_same_disk(&plan.target).await;
         let action = AuditAction::new(actor, PLAN).on_target(plan.target.as_str());
         let action = action.with("keep_days", plan.keep_days).with("new_keys", has_new_keys);
-        let action = action.with("new_chain", current.as_ref().is_none_or(|current| current.id != plan.id));
+        // A restore has paused the plan, and ended its chain.
+        let is_resumed = self.plan_unless_paused().await?.is_none();
+        let action = action
+            .with("new_chain", is_resumed || current.as_ref().is_none_or(|current| current.id != plan.id));
         self.store_plan(action, serde_json::to_value(&plan)?).await?;
 
         if let Some(current) = current {

@@ -29,7 +29,8 @@ const CACHE_DISK_DIVISOR: u64 = 20;
 const RETRY_INTERVAL: Duration = Duration::from_secs(2);
 
 /// What an administrator does about missing or damaged files.
-pub const LOST_FILES_REMEDY: &str = "check the disk, and run `alphorn backup fetch` while the server runs";
+pub const LOST_FILES_REMEDY: &str =
+    "run `alphorn backup fetch` while the server runs, and find out why the disk or the store has lost them";
 
 /// Follows the setting on one node. Cheap to clone.
 #[derive(Clone)]

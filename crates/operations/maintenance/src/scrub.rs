@@ -3,12 +3,14 @@
 //! A pass over this machine's data begins after each start, because that is when a disk has been handled, and every 30 days. The
 //! regular pass of a site's first node also reads the files in the shared store. A restart continues a pass.
 
-use std::path::PathBuf;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use alphorn_config::time::format_time;
 use alphorn_engine::{Engine, supervise};
+use alphorn_host::backend::DATABASE;
 use alphorn_host::checks::Check;
 use alphorn_host::data_dir::{FETCHING_FILES, read_text, write_file};
 use alphorn_host::doctor::Finding;
@@ -16,7 +18,8 @@ use alphorn_host::node::Node;
 use alphorn_media::BlobKey;
 use alphorn_media::storage::Storage;
 use alphorn_model::TimestampMs;
-use alphorn_store::{Scrub, ScrubCursor};
+use alphorn_store::maintenance::{DatabaseProbe, probe_database};
+use alphorn_store::{Scrub, ScrubCursor, StoreError};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::task::spawn_blocking;
@@ -25,6 +28,7 @@ use tokio::time::sleep;
 use crate::store::remedy;
 
 const CHECK: &str = "database";
+const RUNBOOK: &str = "runbooks.md#the-database-is-damaged";
 const FILE: &str = "scrub.json";
 const FIRST_PAUSE: Duration = Duration::from_secs(10);
 const INTERVAL_MS: TimestampMs = 30 * 24 * 3_600_000;
@@ -46,6 +50,42 @@ struct State {
     /// When the last regular pass began.
     regular_at_ms: TimestampMs,
     lost_files: Vec<String>,
+    /// The damage that is known, and the inode of the database that has it. Each repair replaces that file.
+    damage: Option<(String, u64)>,
+}
+
+impl State {
+    fn read(data_dir: &Path) -> Self {
+        let saved = read_text(&data_dir.join(FILE)).ok().flatten();
+
+        saved.and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default()
+    }
+
+    fn unrepaired_damage(&self, data_dir: &Path) -> Option<String> {
+        self.damage
+            .clone()
+            .filter(|(_, inode)| Some(*inode) == inode_of_database(data_dir))
+            .map(|(damage, _)| damage)
+    }
+}
+
+fn inode_of_database(data_dir: &Path) -> Option<u64> {
+    std::fs::metadata(data_dir.join(DATABASE)).ok().map(|file| file.ino())
+}
+
+fn damage_finding(damage: &str, is_node: bool) -> Finding {
+    Finding::problem(CHECK, format!("it is damaged: {damage}"), remedy(is_node)).with_runbook(RUNBOOK)
+}
+
+/// Returns what is known of damage while the server does not run.
+#[must_use]
+pub fn check_stopped(data_dir: &Path, is_node: bool) -> Option<Finding> {
+    let damage = match probe_database(&data_dir.join(DATABASE)) {
+        DatabaseProbe::Damaged(why) => Some(why),
+        _ => State::read(data_dir).unrepaired_damage(data_dir),
+    };
+
+    damage.map(|damage| damage_finding(&damage, is_node))
 }
 
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -67,8 +107,12 @@ struct Scrubber {
 
 /// Starts the scrub, and adds the check of the database.
 pub fn start(node: &Node) {
-    let saved = read_text(&node.config.data_dir.join(FILE)).ok().flatten();
-    let state: State = saved.and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default();
+    // A restart is no cure.
+    let state = State::read(&node.config.data_dir);
+    if let Some(damage) = state.unrepaired_damage(&node.config.data_dir) {
+        node.engine.store().note_damage(&StoreError::Damaged(damage));
+    }
+
     let storage = node.media.storage().clone();
     state.lost_files.iter().filter_map(|key| BlobKey::parse(key).ok()).for_each(|key| storage.note_lost(key));
 
@@ -84,7 +128,7 @@ pub fn start(node: &Node) {
         state: Mutex::new(state),
     });
 
-    let check = Check::often(CHECK, "runbooks.md#the-database-is-damaged").local();
+    let check = Check::often(CHECK, RUNBOOK).local();
     node.checks.add(check, &scrubber, |scrubber| async move { Ok(Vec::from_iter(scrubber.finding())) });
     tokio::spawn(supervise("scrub", move || Arc::clone(&scrubber).run()));
 }
@@ -92,7 +136,7 @@ pub fn start(node: &Node) {
 impl Scrubber {
     fn finding(&self) -> Option<Finding> {
         if let Some(damage) = self.engine.store().damage() {
-            return Some(Finding::problem(CHECK, format!("it is damaged: {damage}"), remedy(self.is_node)));
+            return Some(damage_finding(damage, self.is_node));
         }
 
         let read_at = format_time(self.state.lock().database_read_at_ms?);
@@ -210,7 +254,8 @@ impl Scrubber {
 
     async fn save(&self, saved: &mut State) {
         let lost_files = self.storage.lost().iter().map(ToString::to_string).collect();
-        let state = State { lost_files, ..self.state.lock().clone() };
+        let damage = self.engine.store().damage().map(str::to_owned).zip(inode_of_database(&self.data_dir));
+        let state = State { lost_files, damage, ..self.state.lock().clone() };
         if state == *saved {
             return;
         }

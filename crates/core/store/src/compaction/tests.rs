@@ -172,6 +172,11 @@ impl Pair {
     }
 
     fn erase(&mut self, user: &str) {
+        // Unlike a server, the actions upload keys for deleted devices, which a deactivation would leave behind.
+        self.of(
+            user,
+            &json!(DEVICES.map(|device| json!({ "account": { "device_created": { "device": device } } }))),
+        );
         self.of(user, &json!([{ "account": { "deactivated": { "erase": true } } }, { "privacy": { "erasure_requested": {} } }]));
         let entries = self.nodes[1].0.read(|reader| reader.person_entries(user, None, true, 10_000)).unwrap();
         let positions: Vec<_> = entries.iter().map(|entry| entry.position).collect();

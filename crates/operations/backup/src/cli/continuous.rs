@@ -70,7 +70,8 @@ pub(crate) fn continuous(config: &Config, output: Output, command: &BackupComman
         BackupCommand::Resume => {
             let status = request(config, &BackupRequest::Unmute)?;
             match status.paused {
-                true => plan(config, output, &PlanOptions::default()),
+                true => plan(config, output, &PlanOptions::default()).context(
+"the server is unmuted, but its backups stay paused (if they have moved, run `alphorn backup plan --to TARGET`)"),
                 false => print(&status, &describe(&status)),
             }
         }

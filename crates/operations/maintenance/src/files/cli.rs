@@ -73,7 +73,9 @@ fn describe(status: &Status) -> String {
     let amount = format!("{} files with {}", status.files, size_text(status.bytes));
 
     if !status.is_moving {
-        return format!("{amount} are stored {place}.\n");
+        return format!(
+            "Files live {place}. The server knows of {amount}, and `alphorn doctor` says if any are missing.\n"
+        );
     }
     format!(
         "There are {amount}. New ones are stored {place}.\nTo move the others, run `alphorn files move --to {}`.\n",

@@ -39,7 +39,10 @@ pub(super) fn fetch(
 
     let lost = files::cli::lost(config)?;
     output.print(&json!({ "lost": lost }), |_| match lost.is_empty() {
-        true => "All uploaded files are intact.\n".to_owned(),
+        true => {
+            "All uploaded files are intact now. Any that were missing or damaged have come from the backup.\n"
+                .to_owned()
+        }
         false => lost.iter().map(|id| format!("The backup has no good copy of the file {id}.\n")).collect(),
     })?;
 
