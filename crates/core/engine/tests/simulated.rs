@@ -178,8 +178,11 @@ fn run(seed: u64, faults: Faults) {
     other.log.crash();
     let report = maintenance::check_at(&second, &folder.path().join("scratch.db"), |_, _| {}).unwrap();
     assert_eq!(report.problems, Vec::<String>::new());
-    maintenance::rebuild_at(&second, |_, _| {}).unwrap();
-    let report = maintenance::check_at(&second, &folder.path().join("scratch.db"), |_, _| {}).unwrap();
+    // A rebuild needs a database that nobody has open.
+    let copy = folder.path().join("copy.db");
+    maintenance::backup(&second, &copy).unwrap();
+    maintenance::rebuild_at(&copy, |_, _| {}).unwrap();
+    let report = maintenance::check_at(&copy, &folder.path().join("scratch.db"), |_, _| {}).unwrap();
     assert_eq!(report.problems, Vec::<String>::new());
 }
 

@@ -242,7 +242,7 @@ impl Compaction {
 
     /// Returns true if the log confirms that a record is not the last accepted one of its aggregate.
     fn has_other_head(&self, seq: Seq, record: &Record) -> Result<bool> {
-        if record.prev == Some(gaps::NEVER) {
+        if record.prev == Some(gaps::NEVER) || gaps::is_blank(record) {
             return Ok(true);
         }
 
