@@ -132,7 +132,15 @@ def upload_and_open(nodes: list[Server], count: int) -> None:
     for number in range(count):
         content = random.randbytes(FILE_BYTES)
         uri = nodes[number % 3].upload(content)
-        assert nodes[(number + 1) % 3].download(uri) == content
+        reader, path = nodes[(number + 1) % 3], uri.replace("mxc://", "/_matrix/client/v1/media/download/")
+
+        # That node may not have applied the upload's record yet.
+        status, body = reader.request("GET", path)
+        if status == 404:
+            print("a node did not know a new file yet:", body.decode())
+            time.sleep(1)
+            status, body = reader.request("GET", path)
+        assert (status, body == content) == (200, True), (status, body[:200])
 
 
 def measure_bucket(folder: Path) -> None:
