@@ -56,7 +56,9 @@ pub async fn start(node: &Node) {
 }
 
 async fn announce(members: &Members) {
-    if let Some(bytes) = ask("/jsz").await.and_then(|state| state["config"]["max_storage"].as_u64()) {
+    // A server that has disabled JetStream reports zero.
+    let capacity = ask("/jsz").await.and_then(|state| state["config"]["max_storage"].as_u64());
+    if let Some(bytes) = capacity.filter(|bytes| *bytes > 0) {
         members.announce_log_capacity(bytes);
     }
 }

@@ -73,7 +73,10 @@ impl From<FetchError> for StopReason {
 impl From<StreamError> for StopReason {
     fn from(error: StreamError) -> Self {
         match error {
-            StreamError::Unreachable(reason) => Self::Unreachable(reason),
+            // A server whose disk is full disables JetStream until it is restarted.
+            StreamError::Unreachable(reason) | StreamError::Invalid(ClusterError::Settings(reason)) => {
+                Self::Unreachable(reason)
+            }
             StreamError::Invalid(error) => Self::Fenced(ClusterError::to_string(&error)),
         }
     }
