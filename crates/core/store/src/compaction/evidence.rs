@@ -6,8 +6,8 @@
 //!
 //! It reads a person's later records in the order of their file, and stops at the first match. What it has passed is remembered,
 //! and a round asks in the order of the log, so it reads each record at most once. Records after the horizon come first:
-//! what has ended an older fact is nearly always there, or the previous round would have seen it. A step may read only so many
-//! records, because writes wait for it.
+//! the evidence for an older fact is usually there, because the previous round would otherwise have found it. Each step has a
+//! read budget, because it blocks writes.
 
 use std::{
     collections::HashMap,
