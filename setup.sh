@@ -10,6 +10,9 @@ need() { command -v "$1" >/dev/null 2>&1; }
 packages=()
 need cc || packages+=(gcc)
 [ -e /usr/include/stdlib.h ] || packages+=(libc6-dev)
+# libopus is built with these.
+need cmake || packages+=(cmake)
+need make || need ninja || packages+=(make)
 need git || packages+=(git)
 [ -e /etc/ssl/certs/ca-certificates.crt ] || packages+=(ca-certificates)
 # Tests use a real ACME server, and compare rotas with a second implementation in Python.

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use alphorn_model::{
     Aggregate, ErrorCode, Fact, OwnedUserId, RawJson, Refusal,
-    fact::{AccountFact, DirectoryFact, KeysFact},
+    fact::{AccountFact, Authentication, DirectoryFact, GrantedSession, KeysFact, SignInFact},
+    feature_level::FIFTH,
     secret,
 };
 use alphorn_store::{Account, Reader};
@@ -133,7 +134,7 @@ impl<'a> AccountHandle<'a> {
     /// `M_INVALID_PARAM` for an invalid device id, `M_FORBIDDEN` for one that equals a cross-signing key, or that
     /// nothing can be written now.
     pub async fn create_session(self, new: NewSession) -> Result<Session, Refusal> {
-        self.create_session_if(new, |_| true).await
+        self.create_session_if(new, false, |_| true).await
     }
 
     /// Like [`AccountHandle::create_session`], for somebody whose password was checked while the account had this hash.
@@ -144,22 +145,31 @@ impl<'a> AccountHandle<'a> {
         self,
         new: NewSession,
         hash: Option<String>,
+        is_app_password: bool,
     ) -> Result<Session, Refusal> {
-        self.create_session_if(new, move |account| account.password_hash == hash).await
+        self.create_session_if(new, is_app_password, move |account| account.password_hash == hash).await
     }
 
     async fn create_session_if(
         self,
         new: NewSession,
+        is_app_password: bool,
         is_unchanged: impl Fn(&Account) -> bool + Send + Sync + 'static,
     ) -> Result<Session, Refusal> {
         let session = self.generate_session(&new)?;
         let issued = session.issued_fact(self.engine.now_ms(), None);
         let (user, device) = (self.user.to_string(), session.device.clone());
+        let at = self.engine.now_ms();
         self.decide(move |reader| {
-            let facts = session_facts(reader, &user, &device, new.display_name.clone(), &issued)?;
+            let mut facts = session_facts(reader, &user, &device, new.display_name.clone(), &issued)?;
             if !is_unchanged(&find_account(reader, &user)?) {
                 return Err(Refusal::forbidden("incorrect username or password").into());
+            }
+
+            if is_app_password && reader.feature_level()? >= FIFTH {
+                let authentication = Authentication { at, app_password: true, ..Authentication::default() };
+                let session = GrantedSession { id: String::new(), client: None, authentication };
+                facts.push(Fact::SignIn(SignInFact::SessionGranted { device: device.clone(), session }));
             }
             Ok((facts, ()))
         })
@@ -248,7 +258,9 @@ pub(crate) fn session_facts(
         AccountFact::DeviceCreated { device: device.to_owned(), display_name }
     };
     // The user's other devices ask whether the user has signed in, even if the device id is known.
-    Ok(vec![Fact::Account(prepared), Fact::Keys(KeysFact::DeviceListChanged {}), issued.clone()])
+    let mut facts = vec![Fact::Account(prepared), Fact::Keys(KeysFact::DeviceListChanged {}), issued.clone()];
+    facts.extend(crate::key_backups::undo_facts(reader, user)?);
+    Ok(facts)
 }
 
 /// Refuses a device id that equals one of the user's cross-signing keys, because signatures of both are stored by that

@@ -155,7 +155,7 @@ pub fn grant_of_device(
         Some(granted) => granted.session.authentication,
         None => {
             let at = reader.device(user.as_str(), device)?.map_or(0, |device| device.signed_in_at);
-            Authentication { at, second_factor: false, provider: None }
+            Authentication { at, ..Authentication::default() }
         }
     };
     Ok(Grant {

@@ -6,7 +6,7 @@ use alphorn_model::{ErrorCode, Refusal};
 use alphorn_store::Reader;
 use serde_json::{Map, Value};
 
-use crate::{ReadError, recovery::can_officers_open_backup};
+use crate::{ReadError, key_backups, recovery::can_officers_open_backup};
 
 /// What happens to the devices of an account whose password changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -67,22 +67,19 @@ impl HistoryBackup {
 /// # Errors
 /// If the store fails.
 pub fn history_backup(reader: &Reader<'_>, user: &str) -> Result<HistoryBackup, ReadError> {
-    let account_data = |data_type: &str| -> Result<Value, ReadError> {
-        let content = reader.account_datum(user, "", data_type)?;
-        Ok(content.and_then(|content| serde_json::from_str(content.get()).ok()).unwrap_or_default())
-    };
+    let account_data = |kind: &str| key_backups::account_data(reader, user, kind);
     let devices = reader.devices(user)?;
     let mut encrypting_devices = 0;
     for device in &devices {
         encrypting_devices += usize::from(reader.device_keys(user, &device.device)?.is_some());
     }
-    let default_key = account_data("m.secret_storage.default_key")?;
-    let key = default_key.get("key").and_then(Value::as_str).filter(|key| !key.is_empty());
     let (mut recovery_key, mut recovery_key_opens_backup) = (false, false);
-    if let Some(key) = key {
-        recovery_key = account_data(&format!("m.secret_storage.key.{key}"))?.get("algorithm").is_some();
+    if let Some(key) = key_backups::default_key(reader, user)? {
+        // Nobody has written down a key that the web client made unasked.
+        let description = account_data(&format!("m.secret_storage.key.{key}"))?;
+        recovery_key = description.get("algorithm").is_some() && description["io.alphorn.automatic"] != true;
         let secret = account_data("m.megolm_backup.v1")?;
-        let encrypted = secret.get("encrypted").and_then(|encrypted| encrypted.get(key));
+        let encrypted = secret.get("encrypted").and_then(|encrypted| encrypted.get(&key));
         recovery_key_opens_backup = recovery_key && encrypted.is_some_and(Value::is_object);
     }
     let backup = reader.backup(user, None)?;

@@ -6,11 +6,13 @@ mod account_follow_ups;
 mod accounts;
 mod admin;
 mod administrator_alerts;
+mod app_passwords;
 mod archive;
 mod archive_account;
 mod audit;
 mod background;
 pub mod budget;
+pub mod call_list;
 mod call_membership;
 mod closed_room;
 mod closed_rooms;
@@ -32,6 +34,7 @@ mod ignored;
 mod imports;
 mod invitation_code;
 mod invitation_mails;
+pub mod key_backups;
 mod key_chain;
 mod locks;
 mod member_details;
@@ -52,6 +55,7 @@ mod server_access;
 mod sessions;
 pub mod sign_in_secret;
 mod sign_out;
+pub mod signed_json;
 mod signing_keys;
 pub mod unread;
 pub mod view;
@@ -75,6 +79,7 @@ pub use admin::{
     ShutdownOptions,
 };
 pub use administrator_alerts::AdministratorAlerts;
+pub use app_passwords::{check_may_change_credentials, check_may_destroy_keys};
 pub use archive::{ARCHIVE_FIELD, is_room_creator};
 pub use cursors::{CursorError, Cursors, FileCursors};
 pub use delayed_events::{DELAY_MS_MAX, DELAYED_EVENTS_MAX, DelayedEventAction};
@@ -98,13 +103,14 @@ pub use notifier::{
 pub use password_hashes::check_identity_unexposed;
 pub use passwords::{PasswordCost, Passwords};
 pub use priority::Priority;
-pub use public_keys::{FALLBACK_KEYS, PublicKeys};
+pub use public_keys::{FALLBACK_KEYS, PublicKeys, SIGNED_DEVICES_ONLY};
 pub use reads::{Query, ReadError};
 pub use recovery::{
     OFFICERS_MAX, RECOVERY_OFFICERS, RECOVERY_REQUIRED, RecoveryHandle, RecoveryPolicy, recovery_policy,
 };
 pub use retention::{DeleteBlob, OtherClocks, TrustedClock};
 pub use rooms::archive::{ArchiveAccount, archive_accounts, archived_class};
+pub use rooms::classes::check_class_allows_calls;
 pub use rooms::{
     CommandResult, RemoteMembership, RemoteRooms, RoomCommand, RoomHandle, check_invite_permission,
     direct_room_class, guests_can_join, is_allowed_by_rooms,

@@ -112,6 +112,14 @@ impl PollSubscription {
     pub async fn due(&self, known: Option<Priority>) -> Priority {
         self.0.waiter.due(known).await
     }
+
+    /// Waits for an alert, unless there was one shortly before the subscription.
+    pub async fn alerted(&self) {
+        let Subscription { notifier, topics, .. } = &self.0;
+        if !topics.iter().any(|topic| notifier.subscribers.lock().has_recent_alert(topic)) {
+            self.due(Some(Priority::Conversation)).await;
+        }
+    }
 }
 
 impl Notifier {

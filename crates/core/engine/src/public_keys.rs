@@ -1,9 +1,17 @@
 //! The stored keys of a user as clients and other servers receive them, with the signatures that were uploaded later.
 //! Specification: Client-Server API, "Cross-signing".
 
-use alphorn_model::RawJson;
+use alphorn_model::{Aggregate, Fact, RawJson, Refusal, fact::KeysFact};
 use alphorn_store::{KeySignature, Reader, StoreError};
 use serde_json::{Map, Value, json};
+
+use crate::{Engine, signed_json};
+
+/// The setting with which others learn only of the devices that their owner has signed.
+pub const SIGNED_DEVICES_ONLY: &str = "signed_devices_only";
+
+/// The number of users who are examined in one read.
+const USERS_PER_READ: usize = 100;
 
 /// The type of the EDU, and the field of a device, in which sites copy fallback keys to each other.
 pub const FALLBACK_KEYS: &str = "io.alphorn.fallback_keys";
@@ -18,6 +26,8 @@ pub struct PublicKeys<'a> {
     reader: &'a Reader<'a>,
     user: &'a str,
     signatures: Vec<KeySignature>,
+    /// Whether unsigned devices are listed whatever the setting says. Their owner has to see them to verify them.
+    is_for_owner: bool,
 }
 
 impl<'a> PublicKeys<'a> {
@@ -26,7 +36,15 @@ impl<'a> PublicKeys<'a> {
     /// # Errors
     /// If the store fails.
     pub fn of(reader: &'a Reader<'a>, user: &'a str, viewer: &str) -> Result<Self, StoreError> {
-        Ok(Self { reader, user, signatures: reader.key_signatures(user, viewer)? })
+        Ok(Self { reader, user, signatures: reader.key_signatures(user, viewer)?, is_for_owner: false })
+    }
+
+    /// Returns the keys of `user` as their own devices receive them.
+    ///
+    /// # Errors
+    /// If the store fails.
+    pub fn for_owner(reader: &'a Reader<'a>, user: &'a str) -> Result<Self, StoreError> {
+        Ok(Self { is_for_owner: true, ..Self::of(reader, user, user)? })
     }
 
     /// Returns the identity keys of a device, with its display name in `unsigned`.
@@ -57,12 +75,52 @@ impl<'a> PublicKeys<'a> {
     fn complete(&self, device: &str, keys: &RawJson) -> Result<Option<Object>, StoreError> {
         let Ok(mut keys) = serde_json::from_str::<Object>(keys.get()) else { return Ok(None) };
         self.add_signatures(&mut keys, device);
+        if self.is_hidden(&keys)? {
+            return Ok(None);
+        }
         // The names of remote devices are stored with their keys.
         if let Some(name) = self.reader.device(self.user, device)?.and_then(|device| device.display_name) {
             keys.insert("unsigned".to_owned(), json!({ "device_display_name": name }));
         }
         keys.entry("unsigned").or_insert_with(|| json!({}));
         Ok(Some(keys))
+    }
+
+    /// Returns true if nobody should encrypt for a device.
+    fn is_hidden(&self, keys: &Object) -> Result<bool, StoreError> {
+        if !self.is_for_owner && self.reader.is_switched_on(SIGNED_DEVICES_ONLY)? {
+            return self.is_unsigned(keys);
+        }
+        if keys.get("dehydrated") != Some(&Value::Bool(true)) {
+            return Ok(false);
+        }
+
+        // That of an earlier identity keeps its messages. Nobody can sign it, and apps refuse to send while they see it.
+        let signatures = keys.get("signatures").and_then(|all| all.get(self.user));
+        Ok(self.self_signing_key()?.is_some_and(|(id, _)| signatures.and_then(|own| own.get(id)).is_none()))
+    }
+
+    /// Returns true if the user has an identity that has not signed these keys. Guests and many bots have none.
+    fn is_unsigned(&self, keys: &Object) -> Result<bool, StoreError> {
+        let Some((id, public_key)) = self.self_signing_key()? else { return Ok(false) };
+        let object = serde_json::from_value(keys.clone().into());
+        Ok(!object.is_ok_and(|object| signed_json::is_signed(&object, self.user, &id, &public_key)))
+    }
+
+    /// Returns its id and its public key.
+    fn self_signing_key(&self) -> Result<Option<(String, String)>, StoreError> {
+        let key = self.cross_signing_key("self_signing")?.unwrap_or_default();
+        let first = key["keys"].as_object().and_then(|keys| keys.iter().next());
+        Ok(first.and_then(|(id, public_key)| Some((id.clone(), public_key.as_str()?.to_owned()))))
+    }
+
+    fn has_unsigned_device(&self) -> Result<bool, StoreError> {
+        for keys in self.devices(|_| true)?.values().filter_map(Value::as_object) {
+            if self.is_unsigned(keys)? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Returns a device in the format for other servers, without `keys` if it has none. `None` if it does not exist.
@@ -135,5 +193,36 @@ impl<'a> PublicKeys<'a> {
                 by_signer.insert(stored.signing_key.clone(), stored.signature.clone().into());
             }
         }
+    }
+}
+
+impl Engine {
+    /// Makes senders ask again for the devices of those local users whom [`SIGNED_DEVICES_ONLY`] affects.
+    ///
+    /// # Errors
+    /// If nothing can be written now.
+    pub async fn announce_unsigned_devices(&self) -> Result<(), Refusal> {
+        let mut next = Some(String::new());
+        while let Some(after) = next {
+            let page = self.read(move |reader| {
+                let sql = "SELECT user FROM accounts WHERE user > ?1 ORDER BY user LIMIT ?2";
+                let users: Vec<String> = reader.all(sql, (after, USERS_PER_READ), |row| row.get(0))?;
+                let mut affected = Vec::new();
+                for user in &users {
+                    affected.extend(
+                        PublicKeys::for_owner(reader, user)?.has_unsigned_device()?.then(|| user.clone()),
+                    );
+                }
+                Ok((affected, users.last().cloned()))
+            });
+
+            let (affected, last) = page.await?;
+            for user in affected {
+                self.append_facts(Aggregate::User(user), vec![Fact::Keys(KeysFact::DeviceListChanged {})])
+                    .await?;
+            }
+            next = last;
+        }
+        Ok(())
     }
 }

@@ -2,6 +2,7 @@
 //! Specification: Client-Server API, "Push Notifications"; Push Gateway API; MSC4076; MSC4174.
 
 mod badge;
+mod calls;
 mod content;
 mod notification;
 mod pusher;

@@ -24,8 +24,9 @@ const BACKGROUND_READ_TIMEOUT: Duration = Duration::from_secs(60);
 /// When clients should repeat a request that timed out. The server may have been busy.
 const TIMEOUT_RETRY_MS: u64 = 10_000;
 
-/// Longest duration of a read on a thread of the runtime. It is then repeated on a thread that may block.
-const INLINE_TIMEOUT: Duration = Duration::from_millis(2);
+/// Longest duration of a read on a thread of the runtime. It is then repeated on a thread that may block. This is longer
+/// than a time slice of the kernel, or a busy machine would repeat every read that it has preempted.
+const INLINE_TIMEOUT: Duration = Duration::from_millis(5);
 
 /// The time that one subject can spend in such reads, in microseconds. Other requests wait for them.
 pub(crate) const INLINE_TIME_US: Rate = Rate { per_second: 100_000.0, burst: 10_000.0 };

@@ -152,6 +152,7 @@ impl Engine {
         more |= self.destroy_released_events().await?;
         more |= self.remove_released_files(sweep).await?;
         more |= self.expire_classes(sweep).await?;
+        more |= self.expire_key_backup(now).await?;
         let purged = self.read(|reader| Ok(reader.rooms_to_purge(ROOMS_PER_READ_MAX)?)).await?;
         for room in purged.iter().filter_map(|room| ExpiringRoom::new(room, TimestampMs::MAX >> 1, true)) {
             more |= self.expire_room(&room, sweep).await?;

@@ -29,8 +29,15 @@ const HOLD_INTERVAL: Duration = Duration::from_millis(1);
 /// A log that has committed nothing for this long is not busy but away. Holding reads back would not help it.
 const LOG_STALLED_AFTER: Duration = Duration::from_millis(500);
 
+/// A new request that has waited this long is refused. Its queue can almost stop after it has entered, as it does during a large
+/// alert, and clients and proxies take a minute of silence for a lost server.
+const ADMISSION_TIMEOUT: Duration = Duration::from_secs(30);
+
 /// When clients should repeat a refused request.
 const RETRY_AFTER_MS: u64 = 5_000;
+
+/// The same for the lowest priority. Every member of a crowd has such a request, and refusing it takes time too.
+const BACKGROUND_RETRY_AFTER_MS: u64 = 20_000;
 
 /// The scheduler of a node. Cheap to clone.
 #[derive(Clone)]
@@ -85,10 +92,22 @@ impl Scheduler {
     /// # Errors
     /// `M_LIMIT_EXCEEDED` if it would have to wait too long, and those of [`Scheduler::wait`].
     pub async fn admit(&self, priority: Priority) -> Result<(), Refusal> {
+        self.admit_within(priority, ADMISSION_TIMEOUT).await
+    }
+
+    async fn admit_within(&self, priority: Priority, time_max: Duration) -> Result<(), Refusal> {
+        let overloaded = || Err(retry_later(priority, "the server is overloaded: try again in a moment"));
         if self.0.state.lock().queues.shed(priority, &Caller::reader(), Instant::now()) {
-            return Err(retry_later("the server is overloaded: try again in a moment"));
+            return overloaded();
         }
-        self.wait(priority).await
+        if priority == Priority::Alert {
+            return self.wait(priority).await;
+        }
+
+        tokio::time::timeout(time_max, self.wait(priority)).await.unwrap_or_else(|_| {
+            self.0.state.lock().queues.count_refusal(priority);
+            overloaded()
+        })
     }
 
     /// Waits until a request can continue, however long that takes.
@@ -96,7 +115,8 @@ impl Scheduler {
     /// # Errors
     /// `M_LIMIT_EXCEEDED` if too many requests of the same account are waiting.
     pub async fn wait(&self, priority: Priority) -> Result<(), Refusal> {
-        let started = self.enter(priority).ok_or_else(|| retry_later("too many requests at once"))?;
+        let started =
+            self.enter(priority).ok_or_else(|| retry_later(priority, "too many requests at once"))?;
         started.await.map_err(|error| Refusal::caused_by(&error))
     }
 
@@ -160,6 +180,29 @@ impl Scheduler {
     }
 }
 
-fn retry_later(message: &str) -> Refusal {
-    Refusal::new(ErrorCode::LimitExceeded, message).with("retry_after_ms", RETRY_AFTER_MS)
+fn retry_later(priority: Priority, message: &str) -> Refusal {
+    let pause_ms = if priority == Priority::Background { BACKGROUND_RETRY_AFTER_MS } else { RETRY_AFTER_MS };
+    Refusal::new(ErrorCode::LimitExceeded, message).with("retry_after_ms", pause_ms)
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::FutureExt as _;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_queue_that_stops_refuses_its_requests_except_for_alerts() {
+        let scheduler = Scheduler::new(Default::default(), Arc::default());
+        // No further dispatcher starts, so nothing leaves the queues.
+        scheduler.0.state.lock().dispatchers = usize::MAX;
+        let mut alert = Box::pin(scheduler.admit_within(Priority::Alert, Duration::ZERO));
+        assert!((&mut alert).now_or_never().is_none());
+
+        let refusal = scheduler.admit_within(Priority::Background, HOLD_INTERVAL).await.unwrap_err();
+
+        assert_eq!(refusal.code, ErrorCode::LimitExceeded);
+        assert_eq!(scheduler.load(Priority::Background).refused, 1);
+        assert!(alert.now_or_never().is_none());
+    }
 }

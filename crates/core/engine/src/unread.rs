@@ -340,21 +340,27 @@ impl UnreadCounts {
         let mut fresh = RoomUnread::default();
         let sent_before = cache.sent.clone();
         // The newest events come first, because the user has read everything before their own messages.
-        for event in events {
-            let event = event?;
+        for entry in events.entries() {
             reader.check_time()?;
-            let prepared = self.prepare(reader, &event)?;
+            let position = entry.position();
+            let is_redacted = entry.is_redacted();
+            let prepared = match self.prepared(position) {
+                Some(prepared) => prepared,
+                None => self.prepare(reader, &entry.read(reader)?)?,
+            };
+
             let thread = prepared.thread.as_deref();
             if preferences.is_own(&prepared) && prepared.implies_read {
-                cache.sent.raise(thread, event.position);
+                cache.sent.raise(thread, position);
             }
             if prepared.redacts
-                && !self.subtract_redacted(reader, preferences, &context, cache, &sent_before, &event)?
+                && !self.subtract_redacted(reader, preferences, &context, cache, &sent_before, position)?
             {
                 return Ok(false);
             }
-            let read = [&cache.read_to, &cache.sent].iter().any(|to| to.has_read(event.position, thread));
-            if read || event.redacted_by.is_some() || preferences.never_notifies(&prepared) {
+
+            let read = [&cache.read_to, &cache.sent].iter().any(|to| to.has_read(position, thread));
+            if read || is_redacted || preferences.never_notifies(&prepared) {
                 continue;
             }
             fresh.add(thread, unread_by(&preferences.outcome(&prepared, &context)));
@@ -373,9 +379,9 @@ impl UnreadCounts {
         context: &PushContext,
         cache: &mut UnreadCache,
         sent: &ReadPositions,
-        redaction: &StoredEvent,
+        redaction: Position,
     ) -> Result<bool, ReadError> {
-        let redacted = reader.redacted_at(redaction.position, REDACTED_MAX)?;
+        let redacted = reader.redacted_at(redaction, REDACTED_MAX)?;
         for id in &redacted {
             let Some(event) = reader.event_of_graph(id)?.filter(|event| event.position <= cache.up_to) else {
                 continue;
@@ -390,10 +396,14 @@ impl UnreadCounts {
         Ok(redacted.len() < REDACTED_MAX)
     }
 
+    fn prepared(&self, position: Position) -> Option<Arc<PushCandidate>> {
+        self.events.lock().get(&position.0).cloned()
+    }
+
     /// Parses an event for push rules. The result is cached and shared by all users.
     fn prepare(&self, reader: &Reader<'_>, event: &StoredEvent) -> Result<Arc<PushCandidate>, ReadError> {
-        if let Some(prepared) = self.events.lock().get(&event.position.0) {
-            return Ok(Arc::clone(prepared));
+        if let Some(prepared) = self.prepared(event.position) {
+            return Ok(prepared);
         }
         let head = EventHead::parse(event)?;
         let prepared = Arc::new(PushCandidate {

@@ -36,6 +36,8 @@ pub struct Node {
     pub members: Option<Members>,
     /// Certificate authorities that requests to other servers trust additionally, in PEM format.
     pub trusted_authorities: Option<Vec<u8>>,
+    /// The TLS settings of the listeners, which always present the current certificate.
+    pub tls: rustls::ServerConfig,
 }
 
 impl Node {

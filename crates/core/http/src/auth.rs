@@ -79,7 +79,7 @@ async fn identify_token(app: &App, parts: &Parts, token: &str) -> Result<Client,
     app.appservices().admit_session(&requester)?;
     Caller::identify(requester.user.as_str());
     if let Some(room) = &requester.confined_to {
-        crate::confinement::check(parts, room)?;
+        crate::confinement::check(parts, requester.user.as_str(), room)?;
     } else if let Some(rules) = app.sign_in_rules().filter(|rules| rules.has_policies()) {
         rules.check_session(&requester, crate::PeerAddr::of(&parts.extensions).ip()).await?;
     }

@@ -1,6 +1,6 @@
 //! The client that sent a request, and what it may do.
 
-use alphorn_engine::Requester;
+use alphorn_engine::{Engine, Requester, check_may_change_credentials};
 use alphorn_model::{ErrorCode, Refusal, fact::Actor};
 
 use crate::response::ApiError;
@@ -62,6 +62,18 @@ impl Client {
     /// `M_FORBIDDEN`.
     pub fn require_admin(&self) -> Result<(), ApiError> {
         if self.0.admin { Ok(()) } else { Err(Refusal::forbidden("administrator rights required").into()) }
+    }
+
+    /// Refuses a change of the credentials or locks of `user`, if this session has only an app password of that account.
+    ///
+    /// # Errors
+    /// `M_FORBIDDEN`.
+    pub async fn check_credentials_change(&self, engine: &Engine, user: &str) -> Result<(), Refusal> {
+        if self.0.user != user {
+            return Ok(());
+        }
+        let requester = self.0.clone();
+        engine.read_short(move |reader| check_may_change_credentials(reader, &requester)).await
     }
 
     /// Refuses paths that contain the id of another user.

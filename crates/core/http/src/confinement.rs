@@ -2,7 +2,7 @@
 //! endpoint is closed to it until it is listed here. See `docs/decisions/0121`.
 
 use alphorn_engine::ReadError;
-use alphorn_model::{ErrorCode, Refusal};
+use alphorn_model::{ErrorCode, Refusal, telephone::is_telephone};
 use alphorn_store::{Membership, Reader};
 use axum::extract::OriginalUri;
 use http::request::Parts;
@@ -48,10 +48,10 @@ fn is_permitted(method: &str, path: &str, room: &str) -> bool {
     })
 }
 
-/// Refuses a request that an account confined to this room cannot make.
-pub(crate) fn check(parts: &Parts, room: &str) -> Result<(), Refusal> {
+/// Refuses a request that an account confined to this room cannot make. That of a telephone can make none.
+pub(crate) fn check(parts: &Parts, user: &str, room: &str) -> Result<(), Refusal> {
     let uri = parts.extensions.get::<OriginalUri>().map_or(&parts.uri, |original| &original.0);
-    if is_permitted(parts.method.as_str(), uri.path(), room) {
+    if !is_telephone(user) && is_permitted(parts.method.as_str(), uri.path(), room) {
         return Ok(());
     }
     Err(Refusal::new(ErrorCode::GuestAccessForbidden, "guests of a meeting cannot do this"))

@@ -135,11 +135,12 @@ impl LoginAttempt {
         account: Option<&Account>,
     ) -> Result<bool, ApiError> {
         let hash = account.and_then(|account| account.password_hash.clone());
-        let is_plain = SaltedValue::parse(&password).is_none();
+        // A browser marks its secret as seen if it has sent the password itself before, under a mistyped name.
+        let is_seen = SaltedValue::parse(&password).is_none_or(|secret| !secret.is_private);
         let directory = account.and_then(|account| self.app.password_directory(account));
         let (Some(account), Some(directory)) = (account, directory) else {
             let is_correct = self.verify_password(password.clone(), hash).await?;
-            if let Some(account) = account.filter(|_| is_correct && is_plain) {
+            if let Some(account) = account.filter(|_| is_correct && is_seen) {
                 self.app.engine().note_password(account, &password, salt).await?;
             }
             return Ok(is_correct);
@@ -148,7 +149,7 @@ impl LoginAttempt {
         if account.admin && hash.is_some() {
             // Administrators can have a second password, with which they get in whatever the directory says.
             if self.verify_password(password.clone(), hash).await? {
-                if is_plain {
+                if is_seen {
                     self.app.engine().note_password(account, &password, None).await?;
                 }
                 return Ok(true);

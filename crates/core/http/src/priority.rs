@@ -20,14 +20,13 @@ fn of_route(method: &Method, path: &str) -> Option<Priority> {
         ["_matrix", "client", "unstable", _, route @ ..] | ["_matrix", "client", _, route @ ..] => {
             of_matrix_route(method, route)
         }
-        ["_alphorn", "v1", "alerts", "rotas" | "readiness" | "calendar", ..] | [.., "report" | "history"] => {
-            Priority::Ordinary
-        }
+        ["_alphorn", "v1", "alerts", "incidents"]
+        | ["_alphorn", "v1", "alerts", "rotas" | "readiness" | "calendar" | "folder", ..]
+        | [.., "report" | "history"] => Priority::Ordinary,
         ["_alphorn", "v1", "alerts", ..] => Priority::Alert,
         // Administrators have to see an overload while it lasts.
-        ["_alphorn", "v1", "calls" | "meetings" | "operation", ..] | ["_alphorn", "admin", ..] => {
-            Priority::Conversation
-        }
+        ["_alphorn", "v1", "calls" | "ringing" | "meetings" | "operation", ..]
+        | ["_alphorn", "admin", ..] => Priority::Conversation,
         _ => Priority::Ordinary,
     })
 }
@@ -58,6 +57,7 @@ mod tests {
             ("PUT /_alphorn/v1/alerts/a1/answer", Some(Priority::Alert)),
             ("PUT /_matrix/client/r0/rooms/!a/send/m.reaction/1", Some(Priority::Conversation)),
             ("PUT /_matrix/client/v3/sendToDevice/m.room.encrypted/1", Some(Priority::Conversation)),
+            ("POST /_alphorn/v1/ringing/rooms/!a", Some(Priority::Conversation)),
             (
                 "POST /_matrix/client/unstable/org.matrix.msc4140/delayed_events/1/restart",
                 Some(Priority::Conversation),

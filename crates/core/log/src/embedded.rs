@@ -6,14 +6,14 @@ use std::{
     time::{Duration, Instant},
 };
 
-use alphorn_model::{
-    AppendOutcome, Fact, Record, RecordSink, SinkError,
-    fact::{AccountFact, KeysFact},
-};
+use alphorn_model::{AppendOutcome, Record, RecordSink, SinkError};
 use futures_util::{FutureExt as _, future::BoxFuture};
 use tokio::sync::{mpsc, oneshot};
 
-use crate::{Log, LogError, Outcome};
+use crate::{
+    Log, LogError, Outcome,
+    linger::{CROWD_TIMEOUT, LINGER_TIMEOUT, can_linger},
+};
 
 /// Maximum number of records that wait for the writer.
 const QUEUE_MAX: usize = 4_096;
@@ -28,12 +28,8 @@ const GATHER_INTERVAL: Duration = Duration::from_micros(400);
 /// Writers are no longer active after this time without a record.
 const BUSY_TIMEOUT: Duration = Duration::from_millis(20);
 
-/// How long records that nobody waits for are collected, and how many at most.
-const LINGER_TIMEOUT: Duration = Duration::from_millis(30);
+/// Most records that are collected while nobody waits for them.
 const LINGER_RECORDS_MAX: usize = 64;
-
-/// They are collected only for this long after several records were in progress at the same time.
-const CROWD_TIMEOUT: Duration = Duration::from_secs(1);
 
 struct Append {
     record: Arc<Record>,
@@ -101,16 +97,6 @@ fn gather(tasks: &mpsc::Receiver<Task>, expected: usize) {
     while tasks.len() < expected && Instant::now() < deadline {
         std::thread::sleep(GATHER_INTERVAL);
     }
-}
-
-/// Returns true if no person waits for a record: it has only read marks, and keys that were delivered or backed up.
-fn can_linger(record: &Record) -> bool {
-    record.facts.iter().all(|fact| match fact {
-        Fact::Account(AccountFact::AccountDataSet { kind, .. }) => kind == "m.fully_read",
-        Fact::Account(AccountFact::ReceiptMoved { .. })
-        | Fact::Keys(KeysFact::BackupKeysStored { .. } | KeysFact::ToDeviceReceived { .. }) => true,
-        _ => false,
-    })
 }
 
 /// The tasks of one commit.

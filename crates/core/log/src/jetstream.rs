@@ -152,6 +152,7 @@ struct SharedState {
     pending_appends: pending_appends::PendingAppends,
     health: health::Health,
     in_flight: Semaphore,
+    bursts: crate::linger::Bursts,
     barriers: barrier::Barriers,
     /// Tasks for the thread that owns the store's writer.
     tasks: mpsc::Sender<apply::Task>,
@@ -196,6 +197,7 @@ impl JetStreamLog {
             pending_appends: pending_appends::PendingAppends::default(),
             health,
             in_flight: Semaphore::new(IN_FLIGHT_MAX),
+            bursts: crate::linger::Bursts::default(),
             barriers: barrier::Barriers::default(),
             tasks,
             applied,

@@ -4,6 +4,7 @@
 
 mod embedded;
 pub mod jetstream;
+mod linger;
 mod simulated;
 
 use std::sync::Arc;

@@ -217,6 +217,9 @@ pub struct Plan {
     /// The id of the template of an incident that opens with it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub incident: Option<String>,
+    /// Whether a meeting opens with it, which telephones can join after their answer.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub conference: bool,
 }
 
 impl Plan {

@@ -108,24 +108,29 @@ pub struct Class {
     /// Whether the rooms are archived.
     #[serde(default, skip_serializing_if = "Archiving::is_none")]
     pub archive: Archiving,
+    /// Whether calls and meetings are forbidden in the rooms.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub forbids_calls: bool,
 }
 
 impl Class {
     /// Returns true if a room loses a protection when `other` replaces this class.
     #[must_use]
     pub fn is_lowered_by(&self, other: Option<&Self>) -> bool {
-        let (archive, lifetime, invitees, _) = other.map_or_else(Default::default, Self::strictness);
+        let (archive, lifetime, invitees, _, forbids_calls) =
+            other.map_or_else(Default::default, Self::strictness);
         let has_label = |label| other.is_some_and(|other| other.residency.contains(label));
         archive < self.archive
             || lifetime < self.lifetime_ms
             || invitees < self.invitees
             || !self.residency.iter().all(has_label)
+            || (self.forbids_calls && !forbids_calls)
     }
 
-    /// A key by which stricter classes are sorted last: by archive, lifetime, who can be invited, and residency.
+    /// A key by which stricter classes are sorted last: by archive, lifetime, who can be invited, residency, and calls.
     #[must_use]
-    pub fn strictness(&self) -> (Archiving, Option<TimestampMs>, Invitees, usize) {
-        (self.archive, self.lifetime_ms, self.invitees, self.residency.len())
+    pub fn strictness(&self) -> (Archiving, Option<TimestampMs>, Invitees, usize, bool) {
+        (self.archive, self.lifetime_ms, self.invitees, self.residency.len(), self.forbids_calls)
     }
 }
 
@@ -187,6 +192,7 @@ mod tests {
             residency,
             departments: Vec::new(),
             archive: Archiving::None,
+            forbids_calls: false,
         }
     }
 
@@ -205,5 +211,15 @@ mod tests {
         }
         assert!(old.is_lowered_by(None));
         assert!(!class(None, Invitees::Anyone, &[]).is_lowered_by(None));
+    }
+
+    #[test]
+    fn forbidding_calls_is_a_protection() {
+        let open = class(None, Invitees::Anyone, &[]);
+        let strict = Class { forbids_calls: true, ..open.clone() };
+
+        assert!(strict.is_lowered_by(Some(&open)) && strict.is_lowered_by(None));
+        assert!(!open.is_lowered_by(Some(&strict)));
+        assert!(strict.strictness() > open.strictness());
     }
 }

@@ -13,6 +13,7 @@ pub mod error;
 pub mod evidence;
 pub mod fact;
 pub mod feature_level;
+pub mod folder;
 pub mod form;
 pub mod hook;
 pub mod ids;
@@ -34,7 +35,9 @@ pub mod review;
 pub mod rota;
 pub mod secret;
 pub mod site_alert;
+pub mod source_inbox;
 pub mod sticky;
+pub mod telephone;
 pub mod text;
 pub mod work_profile;
 

@@ -87,4 +87,7 @@ pub struct Meeting {
     /// Its last time, if it has none now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub postponement: Option<Postponement>,
+    /// Whether it exists only for one call to a telephone. No list shows it, and it has no link.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub unlisted: bool,
 }

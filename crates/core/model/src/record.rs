@@ -50,6 +50,8 @@ pub enum Aggregate {
     Source(String),
     /// A meeting, by its id.
     Meeting(String),
+    /// The telephones of all meetings, which share the lines.
+    Telephones,
 }
 
 impl Aggregate {
@@ -74,6 +76,7 @@ impl Aggregate {
             Self::Rota(_) => "rota",
             Self::Source(_) => "source",
             Self::Meeting(_) => "meeting",
+            Self::Telephones => "telephones",
         }
     }
 
@@ -98,6 +101,7 @@ impl Aggregate {
             Self::Rota(id) => format!("o{id}"),
             Self::Source(id) => format!("w{id}"),
             Self::Meeting(id) => format!("g{id}"),
+            Self::Telephones => "t".to_owned(),
         }
     }
 }

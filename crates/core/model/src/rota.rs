@@ -118,7 +118,7 @@ pub struct ShiftCode {
     pub code: String,
     /// False for holidays and everything else that is no duty in this rota.
     pub on_duty: bool,
-    /// Such as `22:00-07:00`, or `07:00-12:00, 16:00-20:00`. Times in the file come first.
+    /// Such as `22:00-07:00`, `07:00-12:00, 16:00-20:00` or `Mon-Fri 17:00-08:00, Sat-Sun 08:00-08:00`. Times in the file come first.
     #[serde(default)]
     pub hours: String,
 }
@@ -132,6 +132,78 @@ pub struct RosterName {
     pub person: Option<String>,
 }
 
+/// Where a sheet has its dates.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum SheetForm {
+    /// In a row, from left to right.
+    Across,
+    /// In a column, from top to bottom.
+    Down,
+    /// The sheet is not read.
+    LeftOut,
+}
+
+/// What a column of a sheet contains.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum ColumnRole {
+    /// Nothing that is read.
+    LeftOut,
+    /// The date, the weekday or the time at which a shift starts.
+    Start,
+    /// The date or the time at which it ends.
+    End,
+    /// Numbers of weeks, as in ISO 8601.
+    Week,
+    /// Names, or a part of each.
+    Name,
+    /// E-mail addresses.
+    Email,
+    /// Codes or hours.
+    Shift,
+    /// Names. The heading is their shift.
+    NamesOfShift,
+    /// Codes or hours. The heading is their person.
+    ShiftsOfPerson,
+    /// The heading is a day. The cells are shifts if the row has a name, and otherwise names.
+    Day,
+}
+
+/// A column of a sheet.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct SheetColumn {
+    /// Its position, from 0.
+    pub index: usize,
+    /// What it contains.
+    pub role: ColumnRole,
+    /// The server fills this in, and finds the column in later files by it.
+    #[serde(default)]
+    pub heading: String,
+}
+
+/// How a sheet is read. What is absent comes from earlier imports, or is proposed.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct SheetLayout {
+    /// The name of the file or sheet.
+    pub sheet: String,
+    /// Where the dates are.
+    pub form: Option<SheetForm>,
+    /// The row with the headings or the first dates, from 1. It is 0 if there are no headings.
+    pub heading_row: Option<u64>,
+    /// The columns.
+    pub columns: Vec<SheetColumn>,
+    /// The keys of the rows that are not read.
+    pub left_out_rows: Option<Vec<String>>,
+    /// Whether `03/04/2027` is in March.
+    pub is_month_first: Option<bool>,
+    /// For how many days the entries of a date apply: 7 in a weekly rota.
+    pub days_per_date: Option<u8>,
+    /// The month of dates that lack their month or year, such as `2027-01`. It is not remembered.
+    pub month: Option<String>,
+}
+
 /// How the shifts of a rota are imported from another program.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Roster {
@@ -141,4 +213,13 @@ pub struct Roster {
     pub names: Vec<RosterName>,
     /// The URL that is polled. It is sealed, because it often contains a secret.
     pub subscription: Option<String>,
+    /// What planners have chosen about sheets, the latest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub layouts: Vec<SheetLayout>,
+    /// The user id of the planner who imported it, and who receives the questions of a subscription.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub planner: Option<String>,
+    /// The days that the last file replaced.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub period: Option<Period>,
 }

@@ -99,6 +99,7 @@ fn subject_of(aggregate: &Aggregate) -> &str {
         Aggregate::Server
         | Aggregate::ServerKeys
         | Aggregate::Journal
+        | Aggregate::Telephones
         | Aggregate::Node(_)
         | Aggregate::AlertProgress => "",
     }

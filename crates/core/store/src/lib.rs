@@ -46,7 +46,7 @@ pub use index::{
     appservices::instance_id,
     archive::ArchiveSetup,
     audit::{AuditCheck, AuditEntry, AuditFilter},
-    backups::{Backup, BackupSession},
+    backups::{Backup, BackupAside, BackupSession},
     classes::{CLASSES_MAX, Disposal, StoredClass},
     delayed_events::{DelayedEventStatus, ScheduledEvent},
     device_lists::DeviceLists,
@@ -83,7 +83,7 @@ pub use index::{
     sign_in::StoredGrant,
     state_lines::StateRef,
     sticky_events::{StickyRow, StickyUsage},
-    timeline::{StoredEvent, TimelinePage},
+    timeline::{StoredEvent, TimelineEntry, TimelinePage},
     to_device::{QueuedMessage, QueuedMessages},
     words::words,
 };

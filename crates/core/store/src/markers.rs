@@ -44,10 +44,14 @@ pub(crate) enum Kind {
     PublicKeys,
     /// Signatures, by signer.
     Signatures,
+    /// The row of an event.
+    Event,
     /// Relations, by the event that they refer to.
     Relations,
     /// All accounts.
     Accounts,
+    /// All profiles.
+    Profiles,
     /// The device lists and key signatures of all users.
     DeviceLists,
     /// What other servers receive.
@@ -85,8 +89,10 @@ const WATCHED: &[(Kind, &str, Option<&str>)] = &[
     (Kind::PublicKeys, "cross_signing", Some("user")),
     (Kind::PublicKeys, "key_signatures", Some("target_user")),
     (Kind::Signatures, "key_signatures", Some("signer")),
+    (Kind::Event, "events", Some("event_id")),
     (Kind::Relations, "relations", Some("parent")),
     (Kind::Accounts, "accounts", None),
+    (Kind::Profiles, "profiles", None),
     (Kind::DeviceLists, "device_list_changes", None),
     (Kind::DeviceLists, "key_signatures", None),
     (Kind::Outgoing, "outgoing", None),

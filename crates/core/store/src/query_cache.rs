@@ -21,7 +21,7 @@ const KEY_BYTES_MAX: usize = 512;
 pub(crate) struct QueryKey(Vec<u8>);
 
 impl QueryKey {
-    /// A query with a room and two texts as its parameters. Those that it does not have are 0 or empty.
+    /// A query with a room or position, and two texts as its parameters. Those that it does not have are 0 or empty.
     pub(crate) fn new(name: &'static str, room: i64, first: &str, second: &str) -> Self {
         // UTF-8 never contains this byte.
         const END: &[u8] = &[0xff];

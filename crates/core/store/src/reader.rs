@@ -20,6 +20,9 @@ use crate::{
 /// Most outliers that one read adds to their cache, so that a list of all members does not displace the others.
 const CACHED_OUTLIERS_MAX: usize = 128;
 
+/// The same for the results of queries.
+const CACHED_RESULTS_MAX: usize = 1_024;
+
 /// One consistent snapshot of the store.
 pub struct Reader<'a> {
     connection: &'a Connection,
@@ -33,6 +36,12 @@ pub struct Reader<'a> {
     removals: u64,
     /// The number of outliers that this read has added to their cache.
     cached_outliers: Cell<usize>,
+    /// The same for the results of queries.
+    cached_results: Cell<usize>,
+    /// Whether this is within [`Reader::latest`].
+    accepts_latest: Cell<bool>,
+    /// Whether a notice can take the place of a damaged message.
+    pub(crate) accepts_stand_ins: Cell<bool>,
     /// The deadline of this read.
     deadline: Option<&'a Deadline>,
     /// The time of this read. Messages that have expired are skipped.
@@ -50,6 +59,9 @@ impl<'a> Reader<'a> {
             last: RefCell::new(None),
             removals: shared.map_or(0, |caches| caches.records.removals()),
             cached_outliers: Cell::new(0),
+            cached_results: Cell::new(0),
+            accepts_latest: Cell::new(false),
+            accepts_stand_ins: Cell::new(shared.is_some()),
             deadline: None,
             now: None,
             cutoffs: RefCell::default(),
@@ -133,11 +145,6 @@ impl<'a> Reader<'a> {
         error
     }
 
-    /// Returns true for the readers of a running server, which report the damage that they meet.
-    pub(crate) const fn is_shared(&self) -> bool {
-        self.shared.is_some()
-    }
-
     /// Returns true if no record of this snapshot after `seq` has changed the data of a marker. It can also return false
     /// without a change.
     pub(crate) fn is_unchanged(&self, marker: Marker, seq: Seq) -> Result<bool> {
@@ -162,19 +169,27 @@ impl<'a> Reader<'a> {
     ) -> Result<Arc<Vec<T>>> {
         let Some(caches) = self.shared else { return query().map(Arc::new) };
         self.check_time()?;
+        let is_unchanged = |seq: Seq| markers.iter().all(|marker| caches.markers.is_unchanged(*marker, seq));
+        if self.accepts_latest.get()
+            && let Some(rows) = caches.queries.get(&key, is_unchanged)
+        {
+            return Ok(rows);
+        }
+
         let applied = self.applied()?;
         // The result can also be from a later snapshot than this one.
-        let is_valid = |read_at: Seq| {
-            read_at == applied
-                || markers.iter().all(|marker| caches.markers.is_unchanged(*marker, read_at.min(applied)))
-        };
+        let is_valid = |read_at: Seq| read_at == applied || is_unchanged(read_at.min(applied));
         if let Some(rows) = caches.queries.get(&key, is_valid) {
             return Ok(rows);
         }
+
         let mut rows = query()?;
         rows.shrink_to_fit();
         let rows = Arc::new(rows);
-        caches.queries.put(key, applied, &rows);
+        if self.cached_results.get() < CACHED_RESULTS_MAX {
+            self.cached_results.update(|count| count + 1);
+            caches.queries.put(key, applied, &rows);
+        }
         Ok(rows)
     }
 
@@ -188,15 +203,13 @@ impl<'a> Reader<'a> {
         Ok(self.cached(key, &[marker], || query().map(Vec::from_iter))?.first().cloned())
     }
 
-    /// Returns the cached rows of a query if no record has changed them since. This does not begin the snapshot, which can
-    /// therefore have other rows.
-    pub(crate) fn cached_now<T: Send + Sync + 'static>(
-        &self,
-        key: &QueryKey,
-        marker: Marker,
-    ) -> Option<Arc<Vec<T>>> {
-        let caches = self.shared?;
-        caches.queries.get(key, |read_at| caches.markers.is_unchanged(marker, read_at))
+    /// Runs queries that need not agree with each other or with the snapshot. A cached result that is still current does not
+    /// begin the snapshot, which costs more than many such results.
+    pub fn latest<T>(&self, read: impl FnOnce() -> T) -> T {
+        let before = self.accepts_latest.replace(true);
+        let result = read();
+        self.accepts_latest.set(before);
+        result
     }
 
     /// Returns the last record in this snapshot.

@@ -90,6 +90,8 @@ impl Priority {
             Fact::Keys(fact) => match fact {
                 KeysFact::ToDeviceReceived { .. }
                 | KeysFact::BackupDeleted { .. }
+                | KeysFact::BackupSetAside { .. }
+                | KeysFact::BackupReinstated { .. }
                 | KeysFact::BackupKeysDeleted { .. }
                 | KeysFact::DehydratedDeviceSet { device: None, .. }
                 | KeysFact::DeviceListChanged {} => Self::Essential,

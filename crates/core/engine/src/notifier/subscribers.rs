@@ -47,6 +47,9 @@ pub(super) const CONVERSATION_MEMBERS_MAX: u64 = 100;
 /// The number of groups of topics for which the last notifications are known.
 const TOPIC_GROUPS: u64 = 1 << 16;
 
+/// For this long after an alert, a device whose last response is unknown may still lack it.
+const RECENT_ALERT_TIME: Duration = Duration::from_secs(60);
+
 /// How soon long polls learn of a change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Urgency {
@@ -193,6 +196,7 @@ struct History {
     gathered: NotificationCount,
     /// The time of the last change of each [`Kind`].
     rare_at: [Option<Instant>; 2],
+    alerted_at: Option<Instant>,
 }
 
 /// The subscribers of all topics.
@@ -240,6 +244,11 @@ impl Subscribers {
         topic
     }
 
+    pub(super) fn has_recent_alert(&self, topic: &Topic) -> bool {
+        let alerted_at = self.histories.get(&self.group(topic)).and_then(|history| history.alerted_at);
+        alerted_at.is_some_and(|at| at.elapsed() < RECENT_ALERT_TIME)
+    }
+
     pub(super) fn remove(&mut self, waiter: &Waiter, topic: &Topic) {
         let Some(audience) = self.by_topic.get_mut(topic) else { return };
         let mut remaining = 0;
@@ -283,6 +292,9 @@ impl Subscribers {
         };
 
         self.count.0 += 1;
+        if priority == Some(Priority::Alert) {
+            history.alerted_at = Some(now);
+        }
         if let Some(priority) = priority {
             history.by_priority[priority as usize] = self.count;
             let priority = priority_for(priority, audience.members);

@@ -104,3 +104,19 @@ async fn one_join_arrives_at_once_and_a_crowd_is_gathered() {
     };
     assert_eq!([(); 3].map(is_due), [true, false, false]);
 }
+
+#[tokio::test]
+async fn a_device_that_returns_moves_ahead_only_for_an_alert() {
+    let notifier = Arc::new(Notifier::default());
+    let interests = || vec![Interest { topic: Topic::room(ROOM), members: 2 }];
+    let subscribe = || notifier.subscribe_poll(interests(), notifier.notification_count());
+    let early = subscribe();
+    let mut waiting = Box::pin(early.alerted());
+
+    notifier.notify(&Topic::room(ROOM), NOW);
+    assert!((&mut waiting).now_or_never().is_none());
+
+    notifier.notify(&Topic::room(ROOM), Urgency::Now(Priority::Alert));
+    assert!(waiting.now_or_never().is_some());
+    assert!(subscribe().alerted().now_or_never().is_some());
+}

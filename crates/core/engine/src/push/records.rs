@@ -10,6 +10,7 @@ use alphorn_store::{PushRoute, Reader, StoredEvent};
 
 use super::{
     badge::Badges,
+    calls,
     notification::{Candidate, Notification, activation},
     pusher::Pusher,
 };
@@ -106,7 +107,7 @@ pub fn record_notifications(
     (seq, record): (Seq, &Record),
 ) -> Result<Vec<Notification>, ReadError> {
     let is_wanted = |pusher: &Pusher| badges.is_of_route(pusher) && is_wanted(pusher);
-    let mut notifications = Vec::new();
+    let mut notifications = calls::notifications(engine, reader, &is_wanted, (seq, record))?;
     for fact in &record.facts {
         match (fact, &record.aggregate) {
             (Fact::Room(RoomFact::Event(event)), _) => {

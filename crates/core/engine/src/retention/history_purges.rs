@@ -68,6 +68,7 @@ impl Planner {
 
     /// Returns true for a message of another server. Redactions stay, because clients need them.
     fn is_from_elsewhere(&self, reader: &Reader<'_>, row: &HistoryRow) -> Result<bool, ReadError> {
+        reader.require_intact_messages();
         let Some(event) = reader.event_of_graph(&row.event_id)? else { return Ok(false) };
         let head = EventHead::parse(&event)?;
         Ok(server_of(&head.sender) != self.server && head.event_type != "m.room.redaction")

@@ -15,7 +15,7 @@ use alphorn_store::{Membership, Reader, StoredClass, server_of};
 use serde_json::{Value, json};
 
 use super::RoomCommand;
-use crate::ReadError;
+use crate::{ReadError, call_membership::enters_call};
 
 /// The types of events that classes restrict.
 const RESTRICTED_TYPES: [&str; 3] = ["m.room.member", "m.room.third_party_invite", RESIDENCY];
@@ -31,6 +31,17 @@ pub(crate) fn outsider_refusal(class: &Class) -> Refusal {
     refusal(class, "admits only people with an account on this server")
 }
 
+/// Checks that calls are allowed in the rooms of a class.
+///
+/// # Errors
+/// `M_FORBIDDEN`, with the name of the class.
+pub fn check_class_allows_calls(class: &Class) -> Result<(), Refusal> {
+    if class.forbids_calls {
+        return Err(refusal(class, "forbids calls").with("io.alphorn.calls_forbidden", true));
+    }
+    Ok(())
+}
+
 /// Refuses a command that the class of the room does not allow.
 pub(super) fn check(
     reader: &Reader<'_>,
@@ -38,6 +49,11 @@ pub(super) fn check(
     nid: i64,
     command: &RoomCommand,
 ) -> Result<(), ReadError> {
+    if matches!(command, RoomCommand::Event(event) if enters_call(&event.event_type, &event.content))
+        && let Some(stored) = reader.room_class(nid)?
+    {
+        check_class_allows_calls(&stored.class)?;
+    }
     if matches!(command, RoomCommand::Event(event) if !RESTRICTED_TYPES.contains(&event.event_type.as_str()))
     {
         return Ok(());
@@ -135,6 +151,9 @@ pub(super) fn prepare_creation(
     let Some(id) = &room.class else { return Ok(()) };
     let class = reader.class(id)?.ok_or_else(|| Refusal::invalid_param("unknown class"))?.class;
     room.invite.iter().try_for_each(|(user, _)| check_invitee(reader, own, &class, user.as_str()))?;
+    if room.initial_state.iter().any(|(kind, _, content)| enters_call(kind, content)) {
+        check_class_allows_calls(&class)?;
+    }
     if class.residency.is_empty() {
         return Ok(());
     }

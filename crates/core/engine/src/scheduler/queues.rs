@@ -139,6 +139,10 @@ impl Queues {
         is_refused
     }
 
+    pub(super) fn count_refusal(&mut self, priority: Priority) {
+        self.0[priority as usize].refused += 1;
+    }
+
     /// Adds a request, unless its account has too many. The result resolves when it can start.
     pub(super) fn push(
         &mut self,

@@ -127,6 +127,16 @@ impl UnreadCounts {
         Ok(preferences)
     }
 
+    /// Returns true if a user has switched off all notifications, or those of a room.
+    pub(crate) fn mutes(
+        &self,
+        reader: &Reader<'_>,
+        user: &OwnedUserId,
+        room_id: &str,
+    ) -> Result<bool, ReadError> {
+        Ok(self.preferences(reader, user)?.mutes(room_id))
+    }
+
     /// Returns a user's push rules as the server applies them, and the record that set them.
     ///
     /// # Errors

@@ -8,13 +8,13 @@ use rand::Rng as _;
 use tokio::{sync::oneshot, time::Instant};
 
 use super::{
-    SharedState,
+    IN_FLIGHT_MAX, SharedState,
     apply::Task,
     health::State,
     pending_appends::PendingAppend,
     publish::{Attempt, publish},
 };
-use crate::{LogError, Outcome};
+use crate::{LogError, Outcome, linger::can_linger};
 
 /// How long one call retries. If the outcome is still unknown, the caller repeats the call with the same record.
 const APPEND_TIMEOUT: Duration = Duration::from_secs(6);
@@ -27,7 +27,18 @@ const APPLY_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Appends a record, unless the broker is known to be unresponsive.
 pub(super) async fn append(shared: Arc<SharedState>, record: Arc<Record>) -> Outcome {
-    append_with(&shared, &record, HealthCheck::Required).await
+    let has_company = shared.in_flight.available_permits() < IN_FLIGHT_MAX;
+    if can_linger(&record)
+        && let Some(burst_at) = shared.bursts.join(&record.aggregate, Instant::now(), has_company)
+    {
+        tokio::time::sleep_until(burst_at).await;
+    }
+
+    let outcome = append_with(&shared, &record, HealthCheck::Required).await;
+    if outcome == Outcome::Conflict && can_linger(&record) {
+        shared.bursts.note_conflict(&record.aggregate);
+    }
+    outcome
 }
 
 /// Appends a record even if the broker was unresponsive, to check whether it responds again.

@@ -139,12 +139,12 @@ const MESSAGES: Description = Description {
 const ROOMS: Description = Description {
     name: "Rooms and calls",
     data: "Joins, invites, departures and bans with the name and picture of that time, and participation \
-           in calls and live locations.",
+           in calls, with the number of a telephone, and live locations.",
     purpose: "Deciding who may read and write in a room.",
-    retention: "Until the room is purged.",
+    retention: "Until the room is purged. The number of a telephone stays until an erasure.",
     recipients: "The members of the room, their servers, and administrators.",
     is_erased: true,
-    erasure: "Names, pictures and reasons are removed. The user id, room and time remain, because they decide \
+    erasure: "Names, pictures, numbers and reasons are removed. The user id, room and time remain, because they decide \
               who may read what.",
 };
 

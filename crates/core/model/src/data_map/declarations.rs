@@ -6,7 +6,7 @@
 use super::{
     Category::{
         self, Account, Activity, Administration, Alerts, Approvals, Devices, Files, Groups, Keys, LegalHolds,
-        Messages, OtherSites, Profile, Reports, RoomSettings, Settings,
+        Messages, OtherSites, Profile, Reports, RoomSettings, Rooms, Settings,
     },
     Declaration, OWNER,
 };
@@ -49,7 +49,7 @@ pub const DECLARATIONS: &[Declaration] = &[
         .shows("event_id pdu/type pdu/sender pdu/state_key pdu/origin_server_ts pdu/content pdu/redacts")
         .erases("pdu/content"),
     impersonal("room.opened"),
-    unfiled("room.state_resolved", Category::Rooms),
+    unfiled("room.state_resolved", Rooms),
     impersonal("room.state_staged"),
     impersonal("room.staged_state_applied"),
     impersonal("room.entered"),
@@ -136,6 +136,8 @@ pub const DECLARATIONS: &[Declaration] = &[
     own("keys.backup_created", Keys).shows("version algorithm").erases("auth_data"),
     own("keys.backup_updated", Keys).shows("version").erases("auth_data"),
     own("keys.backup_deleted", Keys).shows("version"),
+    own("keys.backup_set_aside", Keys).shows("version"),
+    own("keys.backup_reinstated", Keys).shows("version"),
     own("keys.backup_keys_stored", Keys).shows("version").erases("sessions"),
     own("keys.backup_keys_deleted", Keys).shows("version room"),
     own("keys.to_device_sent", Keys).shows("messages/0/kind").erases("messages"),
@@ -166,6 +168,7 @@ pub const DECLARATIONS: &[Declaration] = &[
     impersonal("media.room_named"),
     unfiled("media.cached", OtherSites),
     impersonal("media.quarantine_changed"),
+    impersonal("media.adopted"),
     impersonal("media.hidden"),
     impersonal("media.removed"),
     about("creator", "directory.alias_set", RoomSettings).shows("alias room"),
@@ -280,6 +283,8 @@ pub const DECLARATIONS: &[Declaration] = &[
     unfiled("alert_setup.template_changed", Alerts),
     about("by", "alert_setup.place_changed", Alerts).shows("id"),
     impersonal("alert_setup.place_linked"),
+    unfiled("alert_setup.folder_changed", Alerts),
+    own("alert_setup.folder_copied", Devices).shows("device"),
     own("alert_setup.roles_changed", Alerts).shows("roles"),
     own("alert_setup.contact_changed", Profile).shows("mobile deputy").erases("mobile deputy"),
     own("alert_setup.room_assigned", Alerts).shows("."),
@@ -300,7 +305,7 @@ pub const DECLARATIONS: &[Declaration] = &[
     impersonal("cap.processed"),
     about("layers/*/people/* fallback", "rota.saved", Alerts).shows("name"),
     impersonal("rota.deleted"),
-    about("names/*/person", "rota.roster_saved", Alerts),
+    about("names/*/person planner", "rota.roster_saved", Alerts),
     impersonal("rota.roster_removed"),
     about("person", "rota.shifts_imported", Alerts).shows("added removed"),
     unfiled("rota.subscription_checked", Alerts),
@@ -318,6 +323,10 @@ pub const DECLARATIONS: &[Declaration] = &[
     impersonal("source.called"),
     unfiled("source.request_read", Alerts),
     impersonal("source.request_refused"),
+    unfiled("source.message_received", Alerts),
+    unfiled("source.rule_saved", Alerts),
+    impersonal("source.rule_deleted"),
+    impersonal("source.routine_received"),
     unfiled("source.signal_received", Alerts),
     impersonal("source.signal_resolved"),
     impersonal("source.signals_alerted"),
@@ -330,6 +339,10 @@ pub const DECLARATIONS: &[Declaration] = &[
     about("meeting/organiser", "meeting.saved", RoomSettings)
         .shows("meeting/room meeting/title meeting/schedule"),
     unfiled("meeting.mailed", RoomSettings),
+    about("telephone/person", "meeting.telephone_added", Rooms)
+        .shows("telephone/meeting telephone/origin telephone/number telephone/name")
+        .erases("telephone/number telephone/name"),
+    impersonal("meeting.telephone_changed"),
     impersonal("alert.meeting_opened"),
     impersonal("alert.internet_excluded"),
     impersonal("alert.clock_changed"),

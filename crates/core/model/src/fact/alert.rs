@@ -7,6 +7,7 @@ use crate::{
     alert::{
         AlertUpdate, Answer, Channel, Closure, Contact, DeliveryOutcome, Notice, Plan, Proposal, Roles, Stage,
     },
+    folder::{FolderCopy, FolderItem},
     place::Place,
     site_alert::{SiteProblem, SiteReport},
 };
@@ -268,5 +269,19 @@ pub enum AlertSetupFact {
         id: String,
         /// The SHA-256 hash of the link's secret.
         hash: String,
+    },
+    /// An item of the emergency folder was published or withdrawn (aggregate: the server).
+    FolderChanged {
+        /// Its id.
+        id: String,
+        /// The item, unless it was withdrawn.
+        item: Option<Box<FolderItem>>,
+    },
+    /// A device said what it has of the emergency folder (aggregate: the user).
+    FolderCopied {
+        /// The device id.
+        device: String,
+        /// What it has.
+        copy: FolderCopy,
     },
 }

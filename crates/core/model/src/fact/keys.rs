@@ -104,6 +104,20 @@ pub enum KeysFact {
         /// The version of the backup.
         version: u64,
     },
+    /// A backup was deleted, but its keys stay for a while.
+    BackupSetAside {
+        /// The version of the backup.
+        version: u64,
+        /// The hash of the user's public master key at that time.
+        identity: String,
+        /// The id of the default key of secret storage at that time.
+        storage_key: Option<String>,
+    },
+    /// A backup that was set aside is in use again.
+    BackupReinstated {
+        /// The version of the backup.
+        version: u64,
+    },
     /// Sessions were added to a backup: `(room id, session id, key data)`.
     BackupKeysStored {
         /// The version of the backup.

@@ -35,6 +35,13 @@ pub enum MediaFact {
         /// The room.
         room: OwnedRoomId,
     },
+    /// A service of the server took the file over, so that it outlasts the account of its uploader.
+    Adopted {
+        /// The account of the service.
+        owner: OwnedUserId,
+        /// The hash of the content, which an erasure of the uploader takes out of the upload.
+        sha256: String,
+    },
     /// A file of another server was copied to this one.
     Cached {
         /// The server.

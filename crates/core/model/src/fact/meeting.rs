@@ -3,8 +3,9 @@
 use serde::{Deserialize, Serialize};
 
 use crate::meeting::Meeting;
+use crate::telephone::{Telephone, TelephoneState};
 
-/// A fact about the meeting of the aggregate.
+/// A fact about the meeting of the aggregate, or about a telephone (aggregate: all telephones).
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum MeetingFact {
@@ -26,5 +27,19 @@ pub enum MeetingFact {
         sequence: u32,
         /// Why it was not sent.
         failure: Option<String>,
+    },
+    /// A telephone has got a line. Unless a change follows, it has to be dialled.
+    TelephoneAdded {
+        /// The telephone.
+        telephone: Box<Telephone>,
+    },
+    /// The state of a telephone has changed, or another process looks after it.
+    TelephoneChanged {
+        /// The id of the telephone.
+        id: String,
+        /// Its state.
+        state: TelephoneState,
+        /// The random id of the process that has its call, if any has.
+        process: Option<String>,
     },
 }

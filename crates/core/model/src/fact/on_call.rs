@@ -6,6 +6,7 @@ use crate::{
     Position,
     integration::{RequestReading, Signal, Source, SourceGrant, Webhook},
     rota::{HandoverNote, Override, Period, Roster, Rota, Swap},
+    source_inbox::{MessageVerdict, SourceMessage, SourceRule},
 };
 
 /// A change of a rota. The aggregate is the rota, unless stated otherwise.
@@ -76,6 +77,14 @@ pub enum SourceFact {
     RequestRefused(String),
     /// A request was understood like this. Those that change nothing are not all recorded.
     RequestRead(RequestReading),
+    /// A message was added to the inbox. Those that change nothing are not all recorded.
+    MessageReceived(Box<SourceMessage>, MessageVerdict),
+    /// The rule with this id was created or changed.
+    RuleSaved(String, Box<SourceRule>),
+    /// The rule with this id was deleted.
+    RuleDeleted(String),
+    /// A message has matched the routine rule with this id. Not every one is recorded.
+    RoutineReceived(String),
 }
 
 /// What happened to an outgoing webhook. The aggregate is the server, unless stated otherwise.

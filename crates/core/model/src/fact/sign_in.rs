@@ -51,7 +51,7 @@ pub struct ProviderSession {
 }
 
 /// How a person proved who they are.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Authentication {
     /// When they did.
     pub at: TimestampMs,
@@ -60,9 +60,12 @@ pub struct Authentication {
     /// The session at the identity provider that confirmed it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub provider: Option<ProviderSession>,
+    /// Whether the proof was only an app password.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub app_password: bool,
 }
 
-/// A session that was created from a code instead of a password.
+/// A session that was created from a code or an app password.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct GrantedSession {
     /// The hash of the code's id.

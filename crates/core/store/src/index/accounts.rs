@@ -1,7 +1,7 @@
 //! Accounts and profiles. This module applies all facts of accounts, and passes some of them on.
 
 use alphorn_model::{
-    RawJson,
+    RawJson, Seq,
     fact::{AccountFact, FollowUp},
 };
 
@@ -216,6 +216,12 @@ impl Reader<'_> {
         self.one("SELECT value FROM imported_fields WHERE user = ?1 AND key = ?2", (user, key), |row| {
             row.get(0)
         })
+    }
+
+    /// Returns true if no account and no profile has changed after a record. It can also return false without a change.
+    pub fn are_people_unchanged(&self, after: Seq) -> Result<bool> {
+        Ok(self.is_unchanged(Kind::Accounts.of_server(), after)?
+            && self.is_unchanged(Kind::Profiles.of_server(), after)?)
     }
 
     /// Returns all profile fields.

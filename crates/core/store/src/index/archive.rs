@@ -37,10 +37,7 @@ impl Reader<'_> {
 
     /// Returns true if an archive is installed. Usually this needs no query, and then does not begin the snapshot.
     pub fn has_archive(&self) -> Result<bool> {
-        match self.cached_now::<String>(&QueryKey::new("archive", 0, "", ""), Kind::Settings.of_server()) {
-            Some(users) => Ok(!users.is_empty()),
-            None => Ok(self.archive_user()?.is_some()),
-        }
+        Ok(self.latest(|| self.archive_user())?.is_some())
     }
 
     /// Returns the archive's account, if an archive is installed.

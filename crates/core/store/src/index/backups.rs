@@ -1,6 +1,6 @@
 //! Key backups. Specification: Client-Server API, "Server-side key backups".
 
-use alphorn_model::{Fact, Position, RawJson, fact::KeysFact};
+use alphorn_model::{Fact, Position, RawJson, TimestampMs, fact::KeysFact};
 use sha2::{Digest as _, Sha256};
 
 use super::{Write, raw};
@@ -42,7 +42,49 @@ pub struct BackupSession {
     pub data: RawJson,
 }
 
+/// A deleted backup that still has its keys.
+#[derive(Debug, Clone)]
+pub struct BackupAside {
+    /// The version.
+    pub version: u64,
+    /// The hash of the user's public master key when it was deleted.
+    pub identity: String,
+    /// The id of the default key of secret storage at that time.
+    pub storage_key: String,
+}
+
 impl Reader<'_> {
+    /// Returns true if a backup is deleted, and still has its keys.
+    pub fn is_backup_aside(&self, user: &str, version: u64) -> Result<bool> {
+        Ok(self
+            .statement("SELECT 1 FROM backups_aside WHERE user = ?1 AND version = ?2")?
+            .exists((user, version))?)
+    }
+
+    /// Returns the latest such backup that was deleted while the user had secret storage.
+    pub fn last_backup_aside(&self, user: &str) -> Result<Option<BackupAside>> {
+        let sql = "SELECT version, identity, storage_key FROM backups_aside WHERE user = ?1 AND storage_key IS NOT NULL \
+                   ORDER BY version DESC LIMIT 1";
+        self.one(sql, [user], |row| {
+            Ok(BackupAside { version: row.get(0)?, identity: row.get(1)?, storage_key: row.get(2)? })
+        })
+    }
+
+    /// Returns the user and version of the oldest backup that was set aside before a time.
+    pub fn backup_aside_before(&self, time: TimestampMs) -> Result<Option<(String, u64)>> {
+        self.one(
+            "SELECT user, version FROM backups_aside WHERE time < ?1 ORDER BY time LIMIT 1",
+            [time],
+            |row| row.try_into(),
+        )
+    }
+
+    /// Returns the versions of a user's backups that are newer than one, without deleted ones.
+    pub fn backups_after(&self, user: &str, version: u64, limit: usize) -> Result<Vec<u64>> {
+        let sql = "SELECT version FROM backups WHERE user = ?1 AND version > ?2 AND deleted = 0 LIMIT ?3";
+        self.all(sql, (user, version, limit), |row| row.get(0))
+    }
+
     /// Returns the version of a user's latest backup, including deleted ones, or 0 if there was none.
     pub fn last_backup_version(&self, user: &str) -> Result<u64> {
         let found = self.one("SELECT max(version) FROM backups WHERE user = ?1", [user], |row| {
@@ -135,12 +177,17 @@ pub(super) fn apply(write: &Write<'_>, fact: &KeysFact) -> Result<()> {
             )?;
         }
         KeysFact::BackupDeleted { version } => {
-            write.run(
-                "UPDATE backups SET deleted = 1 WHERE user = ?1 AND version = ?2",
-                (write.subject, version),
-            )?;
+            set_deleted(write, *version, true)?;
             delete_rooms(write, Some(*version), None)?;
         }
+        KeysFact::BackupSetAside { version, identity, storage_key } => {
+            set_deleted(write, *version, true)?;
+            write.run(
+                "INSERT INTO backups_aside VALUES (?1, ?2, ?3, ?4, ?5)",
+                (write.subject, version, write.time, identity, storage_key),
+            )?;
+        }
+        KeysFact::BackupReinstated { version } => set_deleted(write, *version, false)?,
         KeysFact::BackupKeysStored { version, sessions } => {
             let mut added = 0;
             for (room, session, data) in sessions {
@@ -170,6 +217,15 @@ pub(super) fn apply(write: &Write<'_>, fact: &KeysFact) -> Result<()> {
         }
         _ => {}
     }
+    Ok(())
+}
+
+fn set_deleted(write: &Write<'_>, version: u64, is_deleted: bool) -> Result<()> {
+    write.run("DELETE FROM backups_aside WHERE user = ?1 AND version = ?2", (write.subject, version))?;
+    write.run(
+        "UPDATE backups SET deleted = ?3 WHERE user = ?1 AND version = ?2",
+        (write.subject, version, is_deleted),
+    )?;
     Ok(())
 }
 

@@ -22,12 +22,8 @@ impl Reader<'_> {
         let key = QueryKey::new("filter", 0, user, filter);
         let marker = Kind::Filters.of_user(user);
 
-        let small = match self.cached_now::<RawJson>(&key, marker) {
-            Some(rows) => rows.first().cloned(),
-            None => self.cached_one(key, marker, || {
-                Ok(query()?.filter(|json| json.get().len() <= CACHED_BYTES_MAX))
-            })?,
-        };
+        let query_small = || Ok(query()?.filter(|json| json.get().len() <= CACHED_BYTES_MAX));
+        let small = self.latest(|| self.cached_one(key, marker, query_small))?;
         small.map_or_else(query, |json| Ok(Some(json)))
     }
 }

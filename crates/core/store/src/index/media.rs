@@ -39,6 +39,12 @@ pub struct MediaRow {
 }
 
 impl MediaRow {
+    /// Returns true if the alert service has taken the file over from its uploader.
+    #[must_use]
+    pub fn is_adopted(&self) -> bool {
+        alphorn_model::alert::is_service(&self.user, &self.user)
+    }
+
     /// Returns true if this is the copy of another server's file.
     #[must_use]
     pub fn is_remote(&self) -> bool {
@@ -287,6 +293,19 @@ pub(super) fn apply(write: &Write<'_>, fact: &MediaFact) -> Result<()> {
              object = excluded.object",
             (write.subject, user.as_str(), write.time, content_type, file_name, size_bytes, sha256, object),
         )
+        }
+        MediaFact::Adopted { owner, sha256 } => {
+            let Some(size_bytes) = write.reader().media_row(write.subject)?.and_then(|file| file.size_bytes)
+            else {
+                return Ok(());
+            };
+            uncount(write)?;
+            count(write, owner.as_str(), 1, i64::try_from(size_bytes).unwrap_or(i64::MAX))?;
+            // An erasure of the uploader takes the name out of the log.
+            write.run(
+                "UPDATE media SET user = ?2, file_name = NULL, sha256 = ?3 WHERE id = ?1",
+                (write.subject, owner.as_str(), sha256),
+            )
         }
         MediaFact::RoomNamed { room } => {
             write.run("INSERT OR REPLACE INTO media_rooms VALUES (?1, ?2)", (write.subject, room.as_str()))

@@ -26,6 +26,8 @@ pub(super) fn apply(write: &Write<'_>, fact: &MeetingFact) -> Result<()> {
             let sql = "UPDATE meeting_mails SET failure = ?4 WHERE meeting = ?1 AND invitee = ?2 AND sequence <= ?3";
             write.run(sql, (id, invitee, sequence, failure))?;
         }
+        // Conferences have their own table.
+        MeetingFact::TelephoneAdded { .. } | MeetingFact::TelephoneChanged { .. } => {}
     }
     Ok(())
 }

@@ -6,6 +6,11 @@ use super::Write;
 use crate::{Reader, Result};
 
 impl Reader<'_> {
+    /// Returns true if an administrator has switched a setting on.
+    pub fn is_switched_on(&self, name: &str) -> Result<bool> {
+        Ok(self.statement("SELECT 1 FROM settings WHERE name = ?1 AND value = 'true'")?.exists([name])?)
+    }
+
     /// Returns all changed settings by name.
     pub fn settings(&self) -> Result<Map<String, Value>> {
         let rows = self.all("SELECT name, value FROM settings ORDER BY name", [], |row| {

@@ -138,14 +138,13 @@ impl Reader<'_> {
     /// Returns the latest 10,000 changes of a state entry, oldest first: since which position it had which event.
     /// Position 0 means that there was none.
     pub fn state_entry_history(&self, room: i64, kind: &str, key: &str) -> Result<Vec<(Position, Position)>> {
-        let mut changes = self.all(
-            "SELECT pos, event FROM state_history WHERE room = ?1 AND kind = ?2 AND state_key = ?3 \
-             ORDER BY pos DESC LIMIT 10000",
-            (room, kind, key),
-            |row| Ok((Position(row.get(0)?), Position(row.get(1)?))),
-        )?;
-        changes.reverse();
-        Ok(changes)
+        let sql = "SELECT pos, event FROM state_history WHERE room = ?1 AND kind = ?2 AND state_key = ?3 \
+                   ORDER BY pos DESC LIMIT 10000";
+        let query =
+            || self.all(sql, (room, kind, key), |row| Ok((Position(row.get(0)?), Position(row.get(1)?))));
+        let changes =
+            self.cached(QueryKey::new("history", room, kind, key), &[Kind::State.of_room(room)], query)?;
+        Ok(changes.iter().rev().copied().collect())
     }
 
     /// Returns the state event that the event at `position` replaced.
@@ -156,7 +155,10 @@ impl Reader<'_> {
         key: &str,
         position: Position,
     ) -> Result<Option<StoredEvent>> {
-        self.state_event_at(room, kind, key, Position(position.0 - 1))
+        let query_key = QueryKey::new("state before", position.0, kind, key);
+        let query = || self.state_position_at(room, kind, key, Position(position.0 - 1));
+        let before = self.cached_one(query_key, Kind::State.of_room(room), query)?;
+        before.map_or(Ok(None), |before| self.event_at(before))
     }
 }
 

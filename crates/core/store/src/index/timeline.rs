@@ -166,7 +166,34 @@ pub struct TimelinePage<'a> {
     rows: std::vec::IntoIter<Row>,
 }
 
+/// An event of a timeline that has not been read yet.
+pub struct TimelineEntry(Row);
+
+impl TimelineEntry {
+    /// The position.
+    #[must_use]
+    pub const fn position(&self) -> Position {
+        self.0.pos
+    }
+
+    /// Returns true if the event was redacted.
+    #[must_use]
+    pub const fn is_redacted(&self) -> bool {
+        self.0.redacted
+    }
+
+    /// Reads the event.
+    pub fn read(self, reader: &Reader<'_>) -> Result<StoredEvent> {
+        Ok(reader.body(self.0)?.0)
+    }
+}
+
 impl TimelinePage<'_> {
+    /// Returns the entries, for a caller that knows most of the events.
+    pub fn entries(self) -> impl Iterator<Item = TimelineEntry> + use<> {
+        self.rows.map(TimelineEntry)
+    }
+
     /// Returns the position of the last event.
     #[must_use]
     pub fn last_position(&self) -> Option<Position> {
@@ -261,9 +288,11 @@ impl Reader<'_> {
         let Some((fact, time)) = self.event_fact(position)? else { return Ok(None) };
         let sql = "SELECT event_id, room, ?2, redacted FROM events WHERE event_id = ?1 AND placement IN (0, 1, 3, 5) \
                    AND redacted < 2";
-        let Some(row) = self.one(sql, (fact.event_id.as_str(), position.0), map_row)? else {
-            return Ok(None);
-        };
+        let id = fact.event_id.as_str();
+        let key = QueryKey::new("event", position.0, "", "");
+        let query = || self.one(sql, (id, position.0), map_row);
+        let Some(row) = self.cached_one(key, Kind::Event.of_event(id), query)? else { return Ok(None) };
+
         if self.is_expired(row.room, position, time)? {
             return Ok(None);
         }

@@ -97,6 +97,11 @@ fn observe(reader: &Reader<'_>, after: Seq) -> Result<Vec<String>> {
         add(&reader.device_lists(user, after, applied)?);
         for room in [1, 2] {
             add(&(reader.member(room, user)?, reader.receipts_of(room, user)?));
+            let history = reader.state_entry_history(room, "m.room.member", user)?;
+            add(&history);
+            for (_, event) in history {
+                add(&(reader.event_at(event)?, reader.state_before(room, "m.room.member", user, event)?));
+            }
             for at in [Position(from.0 - 1), from, Position(from.0 + 1), Position::END] {
                 add(&reader.state_position_at(room, "m.room.member", user, at)?);
             }
@@ -181,6 +186,10 @@ proptest! {
             store.read_at(now, limit, |old| {
                 old.applied()?;
                 apply(&mut writer, change);
+                // Only the first read meets outdated results.
+                if now.is_multiple_of(2) {
+                    store.read_at(now, limit, |new| new.latest(|| assert_same_as_uncached(new, after)))?;
+                }
                 store.read_at(now, limit, |new| assert_same_as_uncached(new, after))?;
                 // The cache now has results from a later snapshot.
                 assert_same_as_uncached(old, after)

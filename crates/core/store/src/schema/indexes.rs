@@ -8,6 +8,7 @@ CREATE INDEX IF NOT EXISTS members_by_kind ON members (room, membership, pos);
 CREATE INDEX IF NOT EXISTS room_servers_by_server ON room_servers (server, room, membership, until);
 CREATE INDEX IF NOT EXISTS unlisted_events_by_past ON unlisted_events (past) WHERE past IS NOT NULL;
 CREATE INDEX IF NOT EXISTS holes_open ON holes (room, pos) WHERE missing <> '[]';
+CREATE INDEX IF NOT EXISTS backups_aside_by_time ON backups_aside (time);
 CREATE INDEX IF NOT EXISTS held_events_by_origin ON held_events (room, server, time);
 CREATE INDEX IF NOT EXISTS held_events_by_time ON held_events (time);
 CREATE INDEX IF NOT EXISTS rooms_public ON rooms (joined DESC, nid) WHERE public = 1;
@@ -50,6 +51,7 @@ CREATE INDEX IF NOT EXISTS accounts_unconfined ON accounts (user) WHERE confined
 CREATE INDEX IF NOT EXISTS accounts_confined ON accounts (confined_to, confined_until) WHERE confined_to IS NOT NULL;
 CREATE INDEX IF NOT EXISTS accounts_confined_active ON accounts (confined_to) WHERE confined_to IS NOT NULL AND deactivated = 0;
 CREATE INDEX IF NOT EXISTS meetings_by_room ON meetings (room);
+CREATE INDEX IF NOT EXISTS meetings_by_expiry ON meetings (expires_at);
 CREATE INDEX IF NOT EXISTS meeting_mails_waiting ON meeting_mails (meeting, invitee) WHERE failure IS NULL;
 CREATE INDEX IF NOT EXISTS accounts_guests ON accounts (user) WHERE guest = 1;
 CREATE INDEX IF NOT EXISTS hooks_by_room ON hooks (room, name, id);

@@ -273,6 +273,12 @@ pub(super) const DERIVED: &[(&str, &str)] = &[
          deleted INTEGER NOT NULL DEFAULT 0, etag INTEGER NOT NULL DEFAULT 0, count INTEGER NOT NULL DEFAULT 0, \
          PRIMARY KEY (user, version)",
     ),
+    // Deleted backups that still have their keys.
+    (
+        "backups_aside",
+        "user TEXT NOT NULL, version INTEGER NOT NULL, time INTEGER NOT NULL, identity TEXT NOT NULL, storage_key TEXT, \
+         PRIMARY KEY (user, version)",
+    ),
     // `id` is a hash of the other columns, so that each session need not repeat them.
     (
         "backup_rooms",
@@ -546,6 +552,7 @@ pub(super) const WITH_ROW_ID: &[&str] = &[
 pub(super) const PERSONAL: &[&str] = &[
     "profiles",
     "access_keys",
+    "backups_aside",
     "locked_identities",
     "pushers",
     "threepids",

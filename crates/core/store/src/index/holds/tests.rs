@@ -187,6 +187,7 @@ fn a_class_limits_expiries_and_purges_that_were_decided_before_it() {
         invitees: Invitees::Anyone,
         residency: Vec::new(),
         departments: Vec::new(),
+        forbids_calls: false,
     };
     site.on_server(ComplianceFact::ClassSaved { id: "t".to_owned(), class, destroy_from: 0 });
     let (room, class) = (ROOM.to_owned(), Some("t".to_owned()));

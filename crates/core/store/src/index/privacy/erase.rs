@@ -86,7 +86,7 @@ fn remove_derived(write: &Write<'_>, entry: &PersonEntry) -> Result<bool> {
         _ if entry.category == Category::Discarded => {}
         (Some(Fact::Room(RoomFact::Event(event))), _) => return remove_event(write, event.event_id.as_str()),
         (Some(Fact::Media(_)), Aggregate::Media(id)) => {
-            return Ok(reader.media_row_even_if_hidden(id)?.is_none());
+            return Ok(reader.media_row_even_if_hidden(id)?.is_none_or(|file| file.is_adopted()));
         }
         (Some(Fact::Keys(KeysFact::ToDeviceSent { messages, .. })), _) => {
             to_device::withdraw(write, entry.position, messages)?;

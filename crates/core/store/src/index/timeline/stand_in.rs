@@ -12,6 +12,11 @@ const SENDER: &str = "@damaged:invalid";
 const TEXT: &str = "A message is damaged on the server, and cannot be shown.";
 
 impl Reader<'_> {
+    /// Lets the rest of this read fail at a damaged message. Code that deletes, counts or exports messages must call this.
+    pub fn require_intact_messages(&self) {
+        self.accepts_stand_ins.set(false);
+    }
+
     /// Returns `None` for state events, on which permissions depend, and for readers that derive tables.
     pub(super) fn stand_in(
         &self,
@@ -23,7 +28,9 @@ impl Reader<'_> {
                    WHERE t.room = ?1 AND t.pos = ?2 AND t.state = 0";
         let found: Option<(TimestampMs, TimestampMs, String)> =
             self.one(sql, (room, position.0), |row| row.try_into())?;
-        let Some((time, sent_at, room_id)) = found.filter(|_| self.is_shared()) else { return Ok(None) };
+        let Some((time, sent_at, room_id)) = found.filter(|_| self.accepts_stand_ins.get()) else {
+            return Ok(None);
+        };
 
         let pdu = json!({
             "type": "m.room.message", "sender": SENDER, "room_id": room_id, "origin_server_ts": sent_at,
