@@ -9,6 +9,7 @@ mod remote;
 mod search;
 mod site_people;
 
+use axum::Extension;
 use axum::routing::{get, post};
 
 use crate::versioned_routes::RouteBuilder;
@@ -24,6 +25,6 @@ pub(crate) fn add_routes(routes: RouteBuilder) -> RouteBuilder {
         .v3("/presence/{user}/status", get(presence::get).put(presence::put))
         .v3("/user/{user}/openid/request_token", post(openid::request))
         .at("/_matrix/federation/v1/openid/userinfo", get(openid::userinfo))
-        .at("/_alphorn/v1/people", get(colleagues::get))
+        .at("/_alphorn/v1/people", get(colleagues::get).layer(Extension(colleagues::PageCache::default())))
         .at(site_people::PATH, get(site_people::changes))
 }

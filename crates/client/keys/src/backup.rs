@@ -71,6 +71,15 @@ fn require_backup(reader: &Reader<'_>, user: &str, version: u64) -> std::result:
     reader.backup(user, Some(version))?.ok_or_else(|| backup_not_found().into())
 }
 
+/// Checks that the keys of a backup can be read, which they can for a while after it was deleted.
+fn require_keys(reader: &Reader<'_>, user: &str, version: u64) -> std::result::Result<(), ReadError> {
+    if reader.is_backup_aside(user, version)? {
+        Ok(())
+    } else {
+        require_backup(reader, user, version).map(drop)
+    }
+}
+
 /// Returns a backup if it is the newest one. Keys can only be added to the newest backup, so that all devices use the
 /// same one.
 fn require_newest_backup(

@@ -8,10 +8,10 @@ mod dehydrated;
 mod keys;
 mod recovery;
 mod send_to_device;
-mod signed_json;
 
 use std::sync::Arc;
 
+use alphorn_engine::signed_json;
 use alphorn_http::{
     App,
     federation::{Edu, EduReceiver},

@@ -62,13 +62,22 @@ impl MediaIndex {
     }
 }
 
+/// Returns the time up to which this node knows all uploads. It would delete the others from the shared store too.
+async fn known_until_ms(engine: &Engine) -> Result<u64, Refusal> {
+    if !engine.is_behind() {
+        return Ok(engine.now_ms());
+    }
+    let last = engine.read(|reader| Ok(reader.record(reader.applied()?)?)).await?;
+    Ok(last.map_or(0, |last| last.time).min(engine.now_ms()))
+}
+
 async fn collect(
     engine: &Engine,
     media: &MediaRepository,
     shard: u8,
     index: &mut MediaIndex,
 ) -> Result<GarbageReport, Refusal> {
-    let now = engine.now_ms();
+    let now = known_until_ms(engine).await?;
     let blobs = media.storage().list_blobs(shard, FILES_PER_SHARD_MAX).await.map_err(|error| {
         tracing::warn!(%error, shard, "could not list the media storage");
         Refusal::internal()

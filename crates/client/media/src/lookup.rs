@@ -122,11 +122,27 @@ pub(crate) async fn content(
     media.ok_or_else(|| Refusal::new(ErrorCode::NotYetUploaded, "content not uploaded yet"))
 }
 
+/// Returns what is known of local media. Another node may have accepted it a moment ago.
+///
+/// # Errors
+/// `M_NOT_FOUND`, or `IO.ALPHORN.NODE_BEHIND` if this node cannot tell.
+pub(crate) async fn row(app: &App, id: &MediaId) -> Result<MediaRow, Refusal> {
+    let engine = app.engine();
+    let read = || {
+        let name = id.to_string();
+        engine.read_short(move |reader| Ok(reader.media_row(&name)?))
+    };
+
+    if let Some(row) = read().await? {
+        return Ok(row);
+    }
+    engine.read_barrier().await?;
+    read().await?.ok_or_else(media_not_found)
+}
+
 /// Returns uploaded media, or `None` if its URI is only reserved.
 async fn read_media(app: &App, id: &MediaId) -> Result<Option<StoredMedia>, Refusal> {
-    let name = id.to_string();
-    let media_row =
-        app.engine().read(move |reader| Ok(reader.media_row(&name)?)).await?.ok_or_else(media_not_found)?;
+    let media_row = row(app, id).await?;
     if media_row.quarantined || media_row.deleted {
         return Err(media_not_found());
     }

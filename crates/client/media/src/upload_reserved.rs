@@ -4,7 +4,7 @@
 use alphorn_engine::ReadError;
 use alphorn_http::{App, Client, Path, Query, Result, empty_object};
 use alphorn_model::{Aggregate, ErrorCode, Refusal};
-use alphorn_store::Reader;
+use alphorn_store::MediaRow;
 use axum::{body::Body, extract::State};
 use http::HeaderMap;
 
@@ -25,15 +25,13 @@ pub(crate) async fn upload(
     let permit = store_upload::check_may_upload(&app, &media, &client, &headers).await?;
     let (user, now) = (client.user.to_string(), app.engine().now_ms());
     // Checked before the body is read, and again afterwards, because another upload may have finished first.
-    let check_upload = move |reader: &Reader<'_>, id: &str| check(reader, id, &user, now);
-    let (check_before, name) = (check_upload.clone(), id.to_string());
-    app.engine().read(move |reader| check_before(reader, &name)).await?;
+    check(&lookup::row(&app, &id).await?, &user, now)?;
     let stored = store_upload::store(&app, &media, &client, (&headers, query), body, permit).await?;
     let (facts, name) = (stored.facts, id.to_string());
     let result = app
         .engine()
         .decide(Aggregate::Media(name.clone()), move |reader| {
-            check_upload(reader, &name)?;
+            check(&reader.media_row(&name)?.ok_or_else(lookup::media_not_found)?, &user, now)?;
             Ok((facts.clone(), ()))
         })
         .await;
@@ -46,8 +44,7 @@ pub(crate) async fn upload(
 }
 
 /// Checks whether this user can upload to this URI now.
-fn check(reader: &Reader<'_>, id: &str, user: &str, now: u64) -> std::result::Result<(), ReadError> {
-    let reserved = reader.media_row(id)?.ok_or_else(lookup::media_not_found)?;
+fn check(reserved: &MediaRow, user: &str, now: u64) -> std::result::Result<(), ReadError> {
     if reserved.user != user {
         return Err(Refusal::forbidden("the URI was reserved by another user").into());
     }

@@ -1,15 +1,15 @@
 //! What a long poll passes to the code that builds its response.
 
-use alphorn_engine::{Engine, Presence};
+use alphorn_engine::Engine;
 
-use crate::{contacts::ContactChange, feed::Feed, receipt_feeds::ReceiptFeeds};
+use crate::{contacts::ContactChange, feed::Feed, presence::SharedPresence, receipt_feeds::ReceiptFeeds};
 
 /// The feeds of a node.
 #[derive(Default)]
 pub(crate) struct Feeds {
     pub(crate) receipts: ReceiptFeeds,
     pub(crate) device_lists: Feed<ContactChange<()>>,
-    pub(crate) presence: Feed<ContactChange<Presence>>,
+    pub(crate) presence: Feed<ContactChange<SharedPresence>>,
 }
 
 /// The circumstances in which a response is built.

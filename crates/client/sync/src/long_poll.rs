@@ -8,7 +8,7 @@ use alphorn_http::{App, Result};
 use alphorn_model::{Refusal, Seq};
 use alphorn_store::Reader;
 use futures_util::FutureExt as _;
-use tokio::time::{Instant, sleep_until, timeout};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use crate::{
     attempt::{Attempt, Feeds},
@@ -25,6 +25,9 @@ const AHEAD_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// How long a request waits for this node if it is behind.
 const BEHIND_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// After this time in the scheduler's queue, it is worth finding out whether a request would deliver an alert.
+const QUEUED_LONG: Duration = Duration::from_millis(200);
 
 /// A request that can wait for changes.
 pub(crate) trait Poll: Send + Sync + 'static {
@@ -100,13 +103,11 @@ pub(crate) async fn long_poll<P: Poll>(
     loop {
         let mut has_waited = false;
         if let Some(since) = known_until {
-            let poll = Arc::clone(poll);
-            let interests = engine.read_short(move |reader| poll.interests(reader)).await?;
-            let subscription = engine.notifier().subscribe_poll(interests, since);
+            let subscription = subscribe(engine, poll, since).await?;
             has_waited = subscription.due(Some(Priority::Ordinary)).now_or_never().is_none();
             wait(app, &subscription, deadline).await?;
         } else {
-            engine.scheduler().wait(Priority::Conversation).await?;
+            Box::pin(wait_for_turn(engine, poll)).await?;
         }
 
         // If the account was locked or the device signed out, the client receives that error and no data.
@@ -117,6 +118,31 @@ pub(crate) async fn long_poll<P: Poll>(
             return Ok((built.response, built_at));
         }
         known_until = Some(built_at);
+    }
+}
+
+async fn subscribe<P: Poll>(
+    engine: &Engine,
+    poll: &Arc<P>,
+    since: NotificationCount,
+) -> Result<PollSubscription, Refusal> {
+    let poll = Arc::clone(poll);
+    let interests = engine.read_short(move |reader| reader.latest(|| poll.interests(reader))).await?;
+    Ok(engine.notifier().subscribe_poll(interests, since))
+}
+
+/// Waits for the turn of a request that continues no known response, as after a restart. It moves ahead for an alert.
+async fn wait_for_turn<P: Poll>(engine: &Engine, poll: &Arc<P>) -> Result<(), Refusal> {
+    let as_alert = async {
+        sleep(QUEUED_LONG).await;
+        subscribe(engine, poll, engine.notifier().notification_count()).await?.alerted().await;
+        engine.scheduler().wait(Priority::Alert).await
+    };
+
+    tokio::select! {
+        biased;
+        turn = engine.scheduler().wait(Priority::Conversation) => turn,
+        Ok(()) = as_alert => Ok(()),
     }
 }
 

@@ -1,9 +1,16 @@
 //! The presence of syncing clients. Specification: Client-Server API, "Presence".
 
+use std::sync::Arc;
+
 use alphorn_engine::{Presence, PresenceState};
 use alphorn_http::{App, Client};
 use alphorn_model::Refusal;
+use parking_lot::Mutex;
 use serde::Serialize;
+use serde_json::value::{RawValue, to_raw_value};
+
+/// How long clients receive the same `last_active_ago`.
+const EVENT_LIFETIME_MS: u64 = 1_000;
 
 /// Parses the parameter `set_presence`. The default is `online`.
 pub(crate) fn parse(set_presence: Option<&str>) -> Result<PresenceState, Refusal> {
@@ -36,13 +43,13 @@ struct Content<'a> {
 /// An event of the type `m.presence`.
 #[derive(Serialize)]
 #[serde(tag = "type", rename = "m.presence")]
-pub(crate) struct PresenceEvent<'a> {
-    pub(crate) sender: &'a str,
+struct PresenceEvent<'a> {
+    sender: &'a str,
     content: Content<'a>,
 }
 
 impl<'a> PresenceEvent<'a> {
-    pub(crate) fn new(sender: &'a str, presence: &'a Presence, now_ms: u64) -> Self {
+    fn new(sender: &'a str, presence: &'a Presence, now_ms: u64) -> Self {
         let content = Content {
             presence: presence.state.as_str(),
             currently_active: presence.state == PresenceState::Online,
@@ -51,5 +58,32 @@ impl<'a> PresenceEvent<'a> {
             status_msg: presence.status_msg.as_deref(),
         };
         Self { sender, content }
+    }
+}
+
+/// A presence whose event is serialised once for all who receive it at about the same time.
+pub(crate) struct SharedPresence {
+    presence: Presence,
+    /// The latest event, and when it was made.
+    event: Mutex<Option<(u64, Arc<RawValue>)>>,
+}
+
+impl SharedPresence {
+    pub(crate) const fn new(presence: Presence) -> Self {
+        Self { presence, event: Mutex::new(None) }
+    }
+
+    pub(crate) fn event(&self, sender: &str, now_ms: u64) -> Result<Arc<RawValue>, Refusal> {
+        let mut latest = self.event.lock();
+        if let Some((made_at, event)) = &*latest
+            && made_at.abs_diff(now_ms) < EVENT_LIFETIME_MS
+        {
+            return Ok(Arc::clone(event));
+        }
+
+        let event = to_raw_value(&PresenceEvent::new(sender, &self.presence, now_ms));
+        let event = Arc::from(event.map_err(|error| Refusal::caused_by(&error))?);
+        *latest = Some((now_ms, Arc::clone(&event)));
+        Ok(event)
     }
 }

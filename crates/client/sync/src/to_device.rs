@@ -2,7 +2,7 @@
 
 use std::{collections::HashSet, sync::Arc};
 
-use alphorn_engine::{Engine, Requester};
+use alphorn_engine::{Engine, Priority, Requester};
 use alphorn_model::{Aggregate, Fact, Refusal, Seq, SyncToken, fact::KeysFact};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
@@ -11,6 +11,9 @@ use crate::context::{ReadResult, SyncContext};
 
 /// The maximum number of messages in a response.
 pub(crate) const MESSAGES_MAX: usize = 100;
+
+/// In an overload, delivered messages stay for this many records: about a minute of a crowd.
+const DEFERRED_RECORDS_MAX: Seq = 20_000;
 
 /// The users and devices whose messages are being deleted, so that each has one such task at most.
 #[derive(Clone, Default)]
@@ -40,7 +43,8 @@ impl SyncContext<'_> {
 }
 
 /// Deletes the messages up to a client's token, which shows that the client has received them. A long poll does not wait
-/// for that: the message for which the client has just received a key is about to follow.
+/// for that: the message for which the client has just received a key is about to follow. An overloaded node leaves
+/// them for a later token, which saves a record for each key of a crowd.
 pub(crate) async fn acknowledge(
     engine: &Engine,
     deletions: &Deletions,
@@ -56,8 +60,11 @@ pub(crate) async fn acknowledge(
         return Ok(());
     };
     let (user, device, up_to) = (requester.user.to_string(), requester.device.clone(), since.inbox_seq());
-    let is_pending =
-        engine.read_short(move |reader| Ok(reader.has_to_device_messages(&user, &device, up_to)?)).await?;
+    let can_defer = is_long_poll && engine.scheduler().load(Priority::Background).is_overloaded;
+    let due = if can_defer { up_to.saturating_sub(DEFERRED_RECORDS_MAX) } else { up_to };
+    let is_pending = engine
+        .read_short(move |reader| Ok(reader.latest(|| reader.has_to_device_messages(&user, &device, due))?))
+        .await?;
     if !is_pending {
         return Ok(());
     }

@@ -9,12 +9,12 @@ impl SyncContext<'_> {
     /// is returned if somebody is typing. Ignored users are not included.
     pub(crate) fn typing(&self, room_id: &str, since: Option<u64>) -> ReadResult<Option<Value>> {
         let Some((mut users, version)) = self.engine.ephemeral().typing(room_id) else { return Ok(None) };
+        if since.is_some_and(|since| version <= since) {
+            return Ok(None);
+        }
+
         let ignored = self.view.ignored()?;
         users.retain(|user| !ignored.contains(user.as_str()));
-        let changed = match since {
-            Some(since) => version > since,
-            None => !users.is_empty(),
-        };
-        Ok(changed.then(|| json!({ "user_ids": users })))
+        Ok((since.is_some() || !users.is_empty()).then(|| json!({ "user_ids": users })))
     }
 }

@@ -66,6 +66,11 @@ impl Api {
         );
         let info = ("passwords.removeAppPassword", "Removes an app password. Its devices stay signed in.");
         self.on::<Empty, Empty, _>((Method::DELETE, "/app-passwords/{id}"), info, passwords::remove);
+        let info = (
+            "keys.undoReset",
+            "Brings back the key backup and secret storage that an unfinished reset has removed.",
+        );
+        self.on::<Empty, Empty, _>((Method::POST, "/undo-reset"), info, undo_reset);
     }
 
     fn on<B: JsonSchema + 'static, A: JsonSchema, T: 'static>(
@@ -131,6 +136,11 @@ pub(crate) fn routes() -> Router<App> {
         "Signing in, besides the OAuth 2.0 API of the Matrix specification. See docs/sign-in.md.";
     let document = api.document.finish("Alphorn sign-in API", description);
     api.router.route(&format!("{BASE}/openapi.json"), get(move || std::future::ready(Json(document.clone()))))
+}
+
+async fn undo_reset(State(app): State<App>, NonGuestClient(client): NonGuestClient) -> Result<Json<Empty>> {
+    app.engine().undo_unfinished_reset(client.user.to_string()).await?;
+    Ok(Json(Empty {}))
 }
 
 async fn services(

@@ -257,7 +257,7 @@ impl PasswordTicket {
         let is_valid =
             |ticket: &Self| ticket.at + CODE_MS > now && ticket.network == network(context.address);
         if let Some(Self { id, user, stamp, at, .. }) = ticket.filter(is_valid) {
-            let authentication = Authentication { at, second_factor: false, provider: None };
+            let authentication = Authentication { at, ..Authentication::default() };
             flow.id = id;
             flow.set_proof(Proof { user, stamp, way: Way::Password, authentication, by_device: None }, now);
         }

@@ -6,6 +6,7 @@ mod actions;
 mod cas;
 mod entries;
 mod goals;
+mod keys;
 mod layout;
 mod proofs;
 mod steps;
@@ -33,6 +34,9 @@ use crate::{
     providers::logout,
     texts::Text,
 };
+
+/// The view with the recovery key.
+const KEY_VIEW: &str = "key";
 
 pub(crate) fn routes() -> Router<App> {
     let mut router = Router::new()
@@ -150,6 +154,13 @@ async fn render(context: &Context, flow: &mut Flow) -> Result<Outcome, Failure> 
         Step::Done(proof, person) => match &page.flow.goal {
             // The code goes to a page of this server, so there is nobody to consent to.
             Goal::Authorize(request) if request.is_web_client => return goals::finish(page, Some(&proof)),
+            Goal::Account(_) | Goal::Confirm(_) if page.flow.view == KEY_VIEW => {
+                let key = keys::Keyring::of(page, &proof).await?.recovery_key(page);
+                page.render(
+                    Text::RecoveryKey,
+                    &maud::html! { (key) (page.action("cancel", Text::Done, "plain")) },
+                )
+            }
             Goal::Account(device) => account::show(page, &proof, &person, device.as_deref()).await?,
             _ => goals::show(page, &proof).await?,
         },
@@ -186,6 +197,11 @@ async fn act(context: &Context, flow: &mut Flow, form: &Fields) -> Result<Outcom
             if action == "join" {
                 crate::providers::accounts::link(&context.app, &proof.user, &visitor).await?;
             }
+            Ok(Outcome::Next)
+        }
+        Step::Done(proof, _) if action == "keep_keys" => {
+            context.engine().undo_unfinished_reset(proof.user.to_string()).await?;
+            KEY_VIEW.clone_into(&mut flow.view);
             Ok(Outcome::Next)
         }
         Step::Done(proof, person) if matches!(flow.goal, Goal::Account(_)) => {

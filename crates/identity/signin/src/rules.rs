@@ -147,7 +147,10 @@ async fn check_password_login(
     if person.has_second_factor() || requirements.second_factor || requirements.idle_ms_max.is_some() {
         let ticket = PasswordTicket::issue(service, user, person.stamp, address);
         let refusal = Refusal::forbidden("this account has to sign in with a browser: choose single sign-on");
-        return Err(refusal.with(REASON, "browser_required").with("io.alphorn.ticket", ticket));
+        return Err(refusal
+            .with(REASON, "browser_required")
+            .with("io.alphorn.ticket", ticket)
+            .with("io.alphorn.user_id", user.as_str()));
     }
     Ok(())
 }

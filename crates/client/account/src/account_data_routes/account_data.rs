@@ -1,7 +1,7 @@
 //! `GET` and `PUT /_matrix/client/v3/user/{userId}/account_data/{type}`, and the same for a room.
 //! Specification: "Client Config".
 
-use alphorn_engine::IGNORED_MAX;
+use alphorn_engine::{IGNORED_MAX, call_list::CALL_LIST, check_may_destroy_keys};
 use alphorn_http::{App, Client, JsonBody, JsonResponse, NonGuestClient, Path, Result, empty_object};
 use alphorn_model::{
     Aggregate, ErrorCode, Fact, OwnedRoomId, RawJson, Refusal, fact::AccountFact, ids::ID_BYTES_MAX,
@@ -13,7 +13,12 @@ use serde_json::{Map, Value, json};
 const ENTRIES_MAX: u64 = 20_000;
 
 /// Types that only the server changes, through other endpoints.
-const RESERVED: [&str; 2] = ["m.fully_read", "m.push_rules"];
+const RESERVED: [&str; 3] = ["m.fully_read", "m.push_rules", CALL_LIST];
+
+/// The types with the locks of the web client, and with what they open.
+const KEYRING_PREFIX: &str = "io.alphorn.keyring.";
+
+const SECRET_STORAGE_PREFIXES: [&str; 3] = ["m.secret_storage.", "m.cross_signing.", "m.megolm_backup."];
 
 /// `GET /user/{userId}/account_data/{type}`.
 pub(super) async fn get(
@@ -80,6 +85,13 @@ async fn write(app: &App, client: &Client, room: Option<OwnedRoomId>, kind: Stri
     if RESERVED.contains(&kind.as_str()) || kind.starts_with(crate::moved::DATA_PREFIX) {
         let message = format!("{kind} cannot be set with this endpoint");
         return Err(Refusal::bad_json(message).with_status(405).into());
+    }
+    if kind.starts_with(KEYRING_PREFIX) {
+        client.check_credentials_change(app.engine(), client.user.as_str()).await?;
+    }
+    if SECRET_STORAGE_PREFIXES.iter().any(|prefix| kind.starts_with(prefix)) {
+        let client = client.clone();
+        app.engine().read_short(move |reader| check_may_destroy_keys(reader, &client)).await?;
     }
     if kind.len() > ID_BYTES_MAX {
         return Err(Refusal::invalid_param("the type exceeds 255 bytes").into());

@@ -103,8 +103,9 @@ async fn by_password(app: &App, peer: PeerAddr, body: &Body, new: NewSession) ->
     if let Some(account) = &account {
         attempt = attempt.for_account(&account.user);
     }
-    let is_correct = attempt.verify_app_password(&password, account.as_ref()).await?
-        || attempt.verify_account_password(password.clone(), account.as_ref()).await?;
+    let is_app_password = attempt.verify_app_password(&password, account.as_ref()).await?;
+    let is_correct =
+        is_app_password || attempt.verify_account_password(password.clone(), account.as_ref()).await?;
     let Some(account) = account.filter(|_| is_correct) else {
         return Err(app.password_refusal().await.into());
     };
@@ -127,7 +128,11 @@ async fn by_password(app: &App, peer: PeerAddr, body: &Body, new: NewSession) ->
     }
     verdict?;
     Caller::identify(user.as_str());
-    let session = app.engine().account(&user).create_password_session(new, current.password_hash).await?;
+    let session = app
+        .engine()
+        .account(&user)
+        .create_password_session(new, current.password_hash, is_app_password)
+        .await?;
     respond(app, &user, &session)
 }
 

@@ -1,6 +1,7 @@
 //! `DELETE /_matrix/client/v3/room_keys/keys`, `…/keys/{roomId}`, `…/keys/{roomId}/{sessionId}`: deletes keys from a
 //! backup. Specification: Client-Server API, "Server-side key backups".
 
+use alphorn_engine::check_may_destroy_keys;
 use alphorn_http::{App, Client, Path, Query, Result};
 use alphorn_model::{Aggregate, Fact, fact::KeysFact};
 use axum::extract::State;
@@ -41,6 +42,7 @@ async fn delete(
     let name = user.clone();
     app.engine()
         .decide(Aggregate::User(user.clone()), move |reader| {
+            check_may_destroy_keys(reader, &client)?;
             super::require_backup(reader, &name, version)?;
             let after = (room.as_deref().unwrap_or_default(), "");
             let is_empty = match (&room, &session) {

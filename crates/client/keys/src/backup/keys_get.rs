@@ -46,7 +46,7 @@ pub(crate) async fn session(
     let data = app
         .engine()
         .read(move |reader| {
-            super::require_backup(reader, &user, version)?;
+            super::require_keys(reader, &user, version)?;
             Ok(reader.backup_session(&user, version, &room, &session)?)
         })
         .await?;
@@ -72,7 +72,7 @@ impl Pages {
             .app
             .engine()
             .read(move |reader| {
-                super::require_backup(reader, &user, version)?;
+                super::require_keys(reader, &user, version)?;
                 let after = (last.0.as_str(), last.1.as_str());
                 Ok(reader.backup_sessions_after(&user, version, room.as_deref(), after, PAGE_SIZE)?)
             })

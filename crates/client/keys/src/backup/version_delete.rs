@@ -1,8 +1,9 @@
-//! `DELETE /_matrix/client/v3/room_keys/version/{version}`: deletes a backup with all its keys.
+//! `DELETE /_matrix/client/v3/room_keys/version/{version}`: deletes a backup. Its keys can be read for a while.
 //! Specification: Client-Server API, "Server-side key backups".
 
+use alphorn_engine::key_backups;
 use alphorn_http::{App, Client, Path, Result, empty_object};
-use alphorn_model::{Aggregate, Fact, fact::KeysFact};
+use alphorn_model::Aggregate;
 use axum::extract::State;
 
 pub(crate) async fn delete(State(app): State<App>, client: Client, Path(version): Path<String>) -> Result {
@@ -11,7 +12,7 @@ pub(crate) async fn delete(State(app): State<App>, client: Client, Path(version)
     app.engine()
         .decide(Aggregate::User(user.clone()), move |reader| {
             if reader.backup(&user, Some(version))?.is_some() {
-                return Ok((vec![Fact::Keys(KeysFact::BackupDeleted { version })], ()));
+                return Ok((vec![key_backups::deletion(reader, &user, version)?], ()));
             }
             // Repeating the deletion succeeds. Versions are never reused.
             if version == 0 || version > reader.last_backup_version(&user)? {

@@ -151,7 +151,10 @@ impl QueryResponse {
         user: &str,
         devices: &[String],
     ) -> Result<(), ReadError> {
-        let keys = PublicKeys::of(reader, user, requester.unwrap_or(user))?;
+        let keys = match requester == Some(user) {
+            true => PublicKeys::for_owner(reader, user)?,
+            false => PublicKeys::of(reader, user, requester.unwrap_or(user))?,
+        };
         self.insert(user, UserKeys::read(&keys, devices)?);
         // Only the user can see whom they have verified.
         if requester == Some(user) {

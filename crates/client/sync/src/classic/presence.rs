@@ -9,7 +9,7 @@ use super::{
     context::ClassicContext,
     json_object::{JsonObject, put_events},
 };
-use crate::{contacts::ContactChange, context::ReadResult, feed::Changes, presence::PresenceEvent};
+use crate::{contacts::ContactChange, context::ReadResult, feed::Changes, presence::SharedPresence};
 
 /// The maximum number of members to examine in a newly joined room.
 const MEMBERS_MAX: usize = 200;
@@ -43,22 +43,25 @@ impl ClassicContext<'_> {
 
         let now_ms = self.engine.now_ms();
         let rooms = self.reader.joined_rooms(user)?;
-        let mut events: Vec<_> =
-            changes.iter().map(|(other, presence)| PresenceEvent::new(other, presence, now_ms)).collect();
-        for change in shared.iter().flat_map(Changes::newest_first) {
-            if (change.is_in_any(&rooms) || change.user == user) && !changes.contains_key(&change.user) {
-                events.push(PresenceEvent::new(&change.user, &change.content, now_ms));
-            }
-        }
-
         let filter = &self.request.filter.presence;
         let ignored = self.view.ignored()?;
-        events.retain(|event| filter.matches("m.presence", event.sender) && !ignored.contains(event.sender));
-        put_events(body, "presence", &events)
+        let is_wanted = |other: &str| filter.matches("m.presence", other) && !ignored.contains(other);
+
+        let mut events = Vec::new();
+        for change in shared.iter().flat_map(Changes::newest_first) {
+            let is_contact = change.is_in_any(&rooms) || change.user == user;
+            if is_contact && !changes.contains_key(&change.user) && is_wanted(&change.user) {
+                events.push(change.content.event(&change.user, now_ms)?);
+            }
+        }
+        for (other, presence) in changes.into_iter().filter(|(other, _)| is_wanted(other)) {
+            events.push(SharedPresence::new(presence).event(&other, now_ms)?);
+        }
+        put_events(body, "presence", &events.iter().map(|event| &**event).collect::<Vec<_>>())
     }
 
     /// Returns all changes on the server since the client's token, unless that is old or they are too many.
-    fn shared_presence_changes(&self) -> ReadResult<Option<Changes<ContactChange<Presence>>>> {
+    fn shared_presence_changes(&self) -> ReadResult<Option<Changes<ContactChange<SharedPresence>>>> {
         let Some((feeds, since)) = self.attempt.feeds.zip(self.ephemeral_since()) else { return Ok(None) };
         let ephemeral = self.engine.ephemeral();
         let up_to = ephemeral.last_presence_change().min(self.ephemeral);
@@ -71,7 +74,9 @@ impl ClassicContext<'_> {
             changes.retain(|(_, presence)| presence.version <= up_to);
             changes
                 .into_iter()
-                .map(|(user, presence)| ContactChange::read(self.reader, user, presence.version, presence))
+                .map(|(user, presence)| {
+                    ContactChange::read(self.reader, user, presence.version, SharedPresence::new(presence))
+                })
                 .collect()
         });
         changes.map(Some)

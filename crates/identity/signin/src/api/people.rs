@@ -202,6 +202,9 @@ pub(super) async fn change_identities(
         let message = format!("expected a configured issuer, and at most {LINKS_MAX} links with a subject");
         return Err(Refusal::invalid_param(message).into());
     }
+    for link in &body.links {
+        client.check_credentials_change(&service.engine, &link.user_id).await?;
+    }
     let (admin, unlink, mut errors) = (admin(&service, &client, None), body.unlink, Vec::new());
     for Link { user_id, subject } in body.links {
         let action = admin.action(if unlink { "people.unlink_identity" } else { "people.link_identity" });

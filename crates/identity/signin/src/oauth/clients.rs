@@ -64,7 +64,8 @@ fn is_valid_redirect(uri: &str, client_host: &str, is_native: bool) -> bool {
     let is_within = |host: &str| host == client_host || host.ends_with(&format!(".{client_host}"));
     match url.scheme() {
         "https" => url.host_str().is_some_and(is_within),
-        "http" => is_native && is_loopback(&url) && url.port().is_none(),
+        // The specification wants no port here, but desktop apps register the one on which they listen.
+        "http" => is_native && is_loopback(&url),
         // The dot keeps out schemes such as `javascript`.
         scheme => {
             let host = scheme.rsplit('.').collect::<Vec<_>>().join(".");
@@ -217,7 +218,7 @@ mod tests {
             ("https://user@example.org/", false, false),
             ("http://example.org/", false, false),
             ("http://localhost/done", false, true),
-            ("http://localhost:8080/done", false, false),
+            ("http://localhost:8080/done", false, true),
             ("org.example.app:/done", false, true),
             ("org.example.app://done", false, false),
             ("org.other:/done", false, false),

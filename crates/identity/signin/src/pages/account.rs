@@ -8,6 +8,7 @@ use time::OffsetDateTime;
 
 use super::{
     Failure,
+    keys::Keyring,
     layout::{PATH, Page, qr_code},
 };
 use crate::{
@@ -35,12 +36,16 @@ pub(super) async fn show(
     let (title, body) = match page.flow.view.as_str() {
         "totp" => (Text::AddTotp, totp_form(page, proof)),
         "password" if page.context.service.may_set_password(person) => {
-            (Text::ChangePassword, password_form(page))
+            (Text::ChangePassword, password_form(page, &Keyring::of(page, proof).await?))
         }
         "deactivate" => (Text::CloseAccount, deactivation_form(page, proof)),
         "reset" => {
             let warning = html! { p { (page.text(Text::OperationResetKeys)) } p.hint { (page.text(Text::ConfirmHint)) } };
-            (Text::ConfirmTitle, html! { (warning) (page.action("reset_keys", Text::Confirm, "primary")) })
+            let alternative = Keyring::of(page, proof).await?.reset_warning(page);
+            (
+                Text::ConfirmTitle,
+                html! { (warning) (alternative) (page.action("reset_keys", Text::Confirm, "")) },
+            )
         }
         _ => return overview(page, proof, person, device).await,
     };
@@ -79,6 +84,7 @@ async fn overview(
             }
         }
         @if service.may_set_password(person) { (page.link("password", Text::ChangePassword)) }
+        (page.action("keep_keys", Text::RecoveryKey, ""))
         (page.link("deactivate", Text::CloseAccount))
         (page.action("cancel", Text::Done, "primary"))
     };
@@ -166,8 +172,9 @@ pub(super) fn recovery_codes(page: Page<'_>, codes: &[String]) -> Response {
     page.render(Text::RecoveryCodes, &body)
 }
 
-fn password_form(page: Page<'_>) -> Markup {
+fn password_form(page: Page<'_>, keyring: &Keyring) -> Markup {
     let fields = html! {
+        (keyring.renewal(page))
         (page.new_password_field())
         label { (page.text(Text::RepeatPassword)) input type="password" name="again" autocomplete="new-password" required; }
         label.check { input type="checkbox" name="sign_out"; (page.text(Text::SignOutEverywhere)) }

@@ -11,7 +11,7 @@ use alphorn_model::{
 use http::StatusCode;
 
 use super::{
-    Failure, Outcome, account,
+    Failure, Outcome, account, keys,
     layout::{Page, message},
     proofs,
 };
@@ -167,12 +167,14 @@ async fn change_password(context: &Context, form: &Fields, proof: &Proof) -> Res
     let password_hash = context.engine().hash_password(password.to_owned()).await?;
     let (user, stamp, signs_out) =
         (proof.user.to_string(), proof.stamp.clone(), form.get("sign_out").is_some());
+    let renewal = form.get("lock").map(str::to_owned);
     let changed = context.engine().decide(Aggregate::User(user.clone()), move |reader| {
         if credentials_stamp(reader, &user)? != stamp {
             return Err(Refusal::forbidden("the credentials have changed").into());
         }
         let mut facts =
             vec![Fact::Account(AccountFact::PasswordChanged { password_hash: Some(password_hash.clone()) })];
+        facts.extend(renewal.as_ref().map(|renewal| keys::renewed_lock(reader, &user, renewal)).transpose()?);
         facts.extend(sign_out_facts(reader, &user, |_| signs_out)?);
         Ok((facts, password_hash.clone()))
     });

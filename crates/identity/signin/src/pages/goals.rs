@@ -7,6 +7,7 @@ use maud::{Markup, html};
 
 use super::{
     Failure, Outcome,
+    keys::Keyring,
     layout::{Page, message, redirect},
 };
 use crate::{
@@ -22,9 +23,15 @@ pub(super) async fn show(page: Page<'_>, proof: &Proof) -> Result<Response, Fail
     Ok(match &page.flow.goal {
         Goal::Authorize(request) => {
             let warning = replacement(page, proof, Some(&request.access.device)).await?;
-            consent(page, proof, &request.redirect_uri, Some(&request.access.name), &warning)
+            consent(page, proof, &request.redirect_uri, Some(&request.access.name), &warning).await?
         }
-        Goal::LoginToken(url) => consent(page, proof, url, None, &html! {}),
+        Goal::LoginToken(url) => consent(page, proof, url, None, &html! {}).await?,
+        Goal::Confirm(request) if request.operation == CROSS_SIGNING => {
+            let alternative = Keyring::of(page, proof).await?.reset_warning(page);
+            let body =
+                html! { (describe(page, request)) (alternative) (page.action("allow", Text::Confirm, "")) };
+            page.render(Text::ConfirmTitle, &body)
+        }
         Goal::Confirm(request) => confirm(page, request),
         Goal::Link(Some(code)) => link(page, proof, code).await?,
         Goal::Link(None) | Goal::Account(_) => ask_for_code(page, None),
@@ -39,19 +46,33 @@ async fn replacement(page: Page<'_>, proof: &Proof, device: Option<&str>) -> Res
 }
 
 /// Names who receives the code, because an app can call itself anything.
-fn consent(page: Page<'_>, proof: &Proof, url: &str, name: Option<&str>, warning: &Markup) -> Response {
+async fn consent(
+    page: Page<'_>,
+    proof: &Proof,
+    url: &str,
+    name: Option<&str>,
+    warning: &Markup,
+) -> Result<Response, Failure> {
+    let keyring = Keyring::of(page, proof).await?;
+    let recipient = recipient(url);
+    // The scheme of an installed app is its id.
+    let app =
+        recipient.split_once(":/").filter(|(_, path)| !path.starts_with('/') && !path.contains([':', '.']));
+
     let body = html! {
-        p { (page.with(Text::Consent, &recipient(url))) }
+        @if let Some((id, _)) = app { p { (page.with(Text::ConsentToApp, id)) } }
+        @else { p { (page.with(Text::Consent, &recipient)) } }
         dl {
             dt { (page.text(Text::Account)) } dd { (proof.user) }
             @if let Some(name) = name { dt { (page.text(Text::AppCallsItself)) } dd { bdi { (name) } } }
         }
         (warning)
         p.hint { (page.text(Text::ConsentHint)) }
+        @if keyring.has_recovery_key() { (keyring.recovery_key(page)) }
         (page.action("allow", Text::Allow, "primary"))
         (page.action("cancel", Text::Cancel, ""))
     };
-    page.render(Text::ConsentTitle, &body)
+    Ok(page.render(Text::ConsentTitle, &body))
 }
 
 /// Says what a device wants confirmed.

@@ -20,7 +20,8 @@ use crate::{
 pub(super) const PATH: &str = "/sign-in";
 
 const STYLE: &str = include_str!("style.css");
-const SCRIPT: &str = concat!(include_str!("passwords.js"), include_str!("script.js"));
+const SCRIPT: &str =
+    concat!(include_str!("keys.js"), include_str!("passwords.js"), include_str!("script.js"));
 
 /// There is no `form-action`, because browsers also apply it to the redirect to a client or provider.
 static POLICY: LazyLock<String> = LazyLock::new(|| {
@@ -193,6 +194,7 @@ impl Page<'_> {
             @for (name, text) in [("sent", Text::PasswordIsSent), ("weak", Text::WeakPassword), ("differ", Text::PasswordsDiffer), ("failed", Text::Unavailable)] {
                 p data-notice=(name) data-text=(self.text(text)) hidden {}
             }
+            button type="button" data-send=(self.text(Text::SendPassword)) hidden {}
         }
     }
 

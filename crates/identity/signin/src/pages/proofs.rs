@@ -46,7 +46,7 @@ pub(super) async fn prove(
     let second_factor = matches!(way, Way::Passkey | Way::OfficerCode)
         || trusted.is_some_and(|provider| provider.settings.checks_second_factor);
     let at = context.engine().now_ms();
-    let authentication = Authentication { at, second_factor, provider };
+    let authentication = Authentication { at, second_factor, provider, app_password: false };
     let stamp = stamp.unwrap_or(person.stamp);
     flow.set_proof(Proof { user, stamp, way, authentication, by_device: None }, at);
     Ok(())
