@@ -2,10 +2,10 @@
 
 use alphorn_alerts::arguments::ChangeOptions;
 use alphorn_host::args::key_and_value;
-use alphorn_model::rota::Rota;
+use alphorn_model::rota::{Rota, SheetColumn, SheetForm, SheetLayout};
 use alphorn_payloads::decode_text;
-use alphorn_rosters::RosterFile;
-use anyhow::ensure;
+use alphorn_rosters::{RosterFile, column_index};
+use anyhow::{Context as _, ensure};
 use clap::{Args, Subcommand};
 use serde::{Deserialize, Serialize};
 
@@ -19,6 +19,52 @@ pub enum RotaFile {
     Rules(Rota),
     /// Its shifts.
     Roster(RosterFile),
+}
+
+/// How a table is read, where the proposal is wrong or asks. It is remembered for later files.
+#[derive(Clone, Debug, Default, Args, Serialize, Deserialize)]
+pub struct LayoutOptions {
+    /// Direction in which the dates of a table run.
+    #[arg(long, value_parser = ["across", "down"])]
+    pub dates: Option<String>,
+    /// Row with the headings or the first dates; 0 if there is none.
+    #[arg(long, value_name = "NUMBER")]
+    pub heading_row: Option<u64>,
+    /// Content of a column, for example C=name: start, end, week, name, email, shift, names-of-shift, shifts-of-person, day or left-out; can be repeated.
+    #[arg(long, value_name = "LETTER=CONTENT", value_parser = column)]
+    pub column: Vec<SheetColumn>,
+    /// Order in dates such as 03/04/2027.
+    #[arg(long, value_parser = ["day-first", "month-first"])]
+    pub date_order: Option<String>,
+    /// Number of days for which each date applies: 7 in a weekly rota.
+    #[arg(long, value_name = "NUMBER")]
+    pub days_per_date: Option<u8>,
+}
+
+impl LayoutOptions {
+    pub(crate) fn of_sheet(self, name: &str) -> SheetLayout {
+        SheetLayout {
+            sheet: name.to_owned(),
+            form: self
+                .dates
+                .map(|direction| if direction == "across" { SheetForm::Across } else { SheetForm::Down }),
+            heading_row: self.heading_row,
+            columns: self.column,
+            is_month_first: self.date_order.map(|order| order == "month-first"),
+            days_per_date: self.days_per_date,
+            ..SheetLayout::default()
+        }
+    }
+}
+
+fn column(text: &str) -> anyhow::Result<SheetColumn> {
+    let (letters, role) =
+        text.split_once('=').context("expected a column and its content, such as C=name")?;
+    Ok(SheetColumn {
+        index: column_index(letters.trim()).context("expected the letter of a column, such as C")?,
+        role: serde_json::from_value(role.trim().replace('-', "_").into())?,
+        heading: String::new(),
+    })
 }
 
 /// How a roster is read.
@@ -36,6 +82,16 @@ pub struct ImportOptions {
     /// Time zone of a new rota, for example Europe/Zurich; by default, that of the calendar.
     #[arg(long)]
     pub zone: Option<String>,
+    /// First day that is replaced, for example 2027-01-04; by default, that of the file.
+    #[arg(long, value_name = "DAY", requires = "last_day")]
+    pub first_day: Option<String>,
+    /// Last day that is replaced.
+    #[arg(long, value_name = "DAY", requires = "first_day")]
+    pub last_day: Option<String>,
+    /// How a table is read.
+    #[command(flatten)]
+    #[serde(default)]
+    pub layout: Box<LayoutOptions>,
     /// Only show what would change.
     #[arg(long)]
     pub dry_run: bool,

@@ -1,5 +1,7 @@
 //! `alphorn oncall`.
 
+mod roster;
+
 use crate::arguments::{RotaFile, RotaRequest};
 use alphorn_alerts::Zone;
 use alphorn_config::Config;
@@ -8,11 +10,15 @@ use alphorn_host::output::Output;
 use alphorn_host::show::{items, table, text, timestamp};
 use serde_json::Value;
 
+use self::roster::roster;
 use crate::control::ControlRequest;
 
 /// `alphorn oncall`
 pub fn oncall(config: &Config, output: Output, request: &RotaRequest) -> anyhow::Result<()> {
     let result = execute(config, ControlRequest::Rota { request: request.clone() })?;
+    if let Some(problem) = roster::problem(&result) {
+        anyhow::bail!(problem);
+    }
     output.print(&result, |result| match request {
         RotaRequest::Now => {
             let row = |duty| {
@@ -29,7 +35,9 @@ pub fn oncall(config: &Config, output: Output, request: &RotaRequest) -> anyhow:
         }
         RotaRequest::Shifts { .. } => shifts(result),
         RotaRequest::Export { .. } => format!("{result:#}\n"),
-        RotaRequest::Import { options, .. } if options.dry_run => roster(result) + "Nothing was changed.\n",
+        RotaRequest::Import { options, .. } if options.dry_run => {
+            format!("Preview:\n{}Nothing was changed.\n", roster(result))
+        }
         RotaRequest::Import { .. } | RotaRequest::Save { rota: RotaFile::Roster(_), .. } => {
             format!("Imported the roster.\n{}", roster(result))
         }
@@ -38,47 +46,6 @@ pub fn oncall(config: &Config, output: Output, request: &RotaRequest) -> anyhow:
         RotaRequest::Override { .. } => format!("Added the override {}.\n", text(result, "id")),
         RotaRequest::RemoveOverride { .. } => "Removed the override.\n".to_owned(),
     })
-}
-
-fn roster(result: &Value) -> String {
-    let zone = Zone::named(&text(result, "zone")).ok();
-    let period = |period: &Value| {
-        ["start", "end"].map(|bound| {
-            zone.as_ref().zip(period[bound].as_u64()).map(|(zone, at)| zone.format(at)).unwrap_or_default()
-        })
-    };
-    let codes = items(result, "codes").map(|code| {
-        let meaning = match code["meaning"]["hours"].as_str() {
-            _ if code["answer"] == "missing" => "unknown: use --code",
-            _ if code["meaning"]["on_duty"] == false => "off",
-            hours => hours.filter(|hours| !hours.is_empty()).unwrap_or("as in the file"),
-        };
-        [text(&code["meaning"], "code"), text(code, "count"), meaning.to_owned()]
-    });
-    let names = items(result, "names").map(|name| {
-        let candidates: Vec<_> = items(name, "candidates").map(|person| text(person, "user_id")).collect();
-        [
-            text(name, "name"),
-            if name["answer"] == "missing" {
-                format!("unclear: use --person {}", candidates.join(" or "))
-            } else {
-                text(name, "person")
-            },
-        ]
-    });
-    let skipped: String = items(result, "skipped")
-        .filter_map(Value::as_str)
-        .flat_map(|what| ["Not understood: ", what, "\n"])
-        .collect();
-    format!(
-        "{}: {} shifts added, {} removed\n\n{}\n{}\n{}{skipped}",
-        period(&result["period"]).join(" to "),
-        result["added"],
-        result["removed"],
-        table(["CODE", "ENTRIES", "HOURS"], codes.collect()),
-        table(["NAME", "ACCOUNT"], names.collect()),
-        table(["UNCOVERED FROM", "UNTIL"], items(result, "gaps").map(period).collect()),
-    )
 }
 
 fn shifts(result: &Value) -> String {

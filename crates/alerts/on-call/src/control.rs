@@ -102,6 +102,17 @@ async fn import(
         options.code.into_iter().map(code).collect(),
         options.person.into_iter().map(person).collect::<Result<_, Refusal>>()?,
     );
-    let request = RosterImport { files: vec![file], url: None, month: options.month, codes, names, rota };
+    let request = RosterImport {
+        layouts: vec![options.layout.of_sheet(&file.name)],
+        files: vec![file],
+        url: None,
+        month: options.month,
+        codes,
+        names,
+        rota,
+        first_day: options.first_day,
+        last_day: options.last_day,
+        with_sheets: options.dry_run,
+    };
     Ok(json!(rosters::import(&author(engine, &change)?, None, change.id, request, !options.dry_run).await?))
 }

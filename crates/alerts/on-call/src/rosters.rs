@@ -2,10 +2,12 @@
 
 mod difference;
 mod import;
+mod preview;
 mod subscription;
 mod warnings;
 
-pub(crate) use import::{RosterImport, RosterPreview, import, remove};
+pub(crate) use import::{RosterImport, import, remove};
+pub(crate) use preview::RosterPreview;
 pub(crate) use subscription::poll_all;
 pub(crate) use warnings::check;
 

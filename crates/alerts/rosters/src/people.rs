@@ -7,11 +7,17 @@ use alphorn_model::text::{is_in_word, spellings};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::hours::Timing;
+
 const TITLES: [&str; 17] = [
     "dr", "dre", "med", "prof", "pd", "dipl", "dott", "ssa", "frau", "herr", "mr", "mrs", "ms", "mme", "sig",
     "rn", "md",
 ];
 const CANDIDATES_MAX: usize = 10;
+const WORDS_MAX: usize = 30;
+
+/// Follows the name of one of several rows or columns with that name.
+pub(crate) const ROW_MARK: &str = " (#";
 
 /// Somebody with an account.
 #[derive(Debug, Clone, Default, Serialize, JsonSchema)]
@@ -127,6 +133,23 @@ impl People {
         self.find(name).candidates.iter().map(|at| self.all[*at].clone()).collect()
     }
 
+    /// Returns the people whose whole names stand among other words.
+    pub(crate) fn mentioned(&self, text: &str) -> Vec<Colleague> {
+        let words = text.split(|letter| !is_in_word(letter)).filter(|word| !word.is_empty());
+        let words: Vec<_> = words.take(WORDS_MAX).collect();
+        let matches =
+            (1..=4).flat_map(|length| words.windows(length)).map(|name| self.look_up(&name.join(" ")));
+        let found: BTreeSet<_> =
+            matches.filter(|found| found.is_whole).flat_map(|found| found.candidates).collect();
+        found.iter().take(CANDIDATES_MAX).map(|at| self.all[*at].clone()).collect()
+    }
+
+    /// Returns true if a cell can name somebody.
+    pub(crate) fn is_in(&self, cell: &str) -> bool {
+        cell.contains(char::is_alphabetic)
+            && self.split(cell).iter().any(|name| self.score(&Timing::parse(name).words) > 0)
+    }
+
     pub(crate) fn by_id(&self, user: &str) -> Option<&Colleague> {
         self.ids
             .get(&user.to_lowercase())?
@@ -148,13 +171,16 @@ impl People {
             .split(['/', '+', '&', ';', '\n'])
             .flat_map(|part| part.split(" und "))
             .flat_map(|part| part.split(" and "))
+            .flat_map(|part| part.split(" et "))
         {
+            let listed = || part.split(',').map(str::trim);
             let is_list = part.contains(',')
                 && self.score(part) == 0
-                && part.split(',').any(|name| self.is_whole_name(name.trim()));
+                && (listed().any(|name| self.is_whole_name(name))
+                    || listed().all(|name| self.score(name) > 0));
             names.extend(
                 part.split(|letter| is_list && letter == ',')
-                    .map(str::trim)
+                    .map(|name| name.trim().trim_matches(['[', ']', '\'']))
                     .filter(|name| name.contains(char::is_alphanumeric)),
             );
         }

@@ -2,13 +2,29 @@
 
 use std::collections::BTreeMap;
 
-use alphorn_model::Refusal;
+use alphorn_model::{Refusal, text::fold};
 
 use crate::days::{Day, is_month_first};
-use crate::hours::{Hours, parse_time, split_hours};
+use crate::hours::{Timing, parse_time};
 
-const CELLS_MAX: usize = 1_000_000;
-const COLUMNS_MAX: usize = 2_000;
+/// For all sheets together.
+pub(crate) const CELLS_MAX: usize = 2_000_000;
+pub(crate) const COLUMNS_MAX: usize = 2_000;
+const LETTERS: usize = 26;
+
+/// Returns the name that spreadsheets give a column: `A` for 0.
+#[must_use]
+pub fn column_letters(index: usize) -> String {
+    let mut letters = if index < LETTERS { String::new() } else { column_letters(index / LETTERS - 1) };
+    letters.extend(('A'..='Z').nth(index % LETTERS));
+    letters
+}
+
+/// Returns the position of the column with these letters.
+#[must_use]
+pub fn column_index(letters: &str) -> Option<usize> {
+    (0..COLUMNS_MAX).find(|index| column_letters(*index).eq_ignore_ascii_case(letters))
+}
 
 pub(crate) struct Row {
     pub(crate) line: u64,
@@ -28,15 +44,44 @@ impl Row {
         let mut cells: Vec<_> =
             columns.into_iter().map(|at| self.cell(at)).filter(|cell| !cell.is_empty()).collect();
         cells.dedup();
-        cells.join(" ")
+        cells.join(" ").replace('\n', " ")
     }
 
-    pub(crate) fn describe(&self) -> String {
-        format!("{}: {:.80}", self.line, self.join(0..self.cells.len()))
+    /// Returns the shift in the cells of one day, which can be a code, a start and an end.
+    pub(crate) fn shift(&self, columns: impl IntoIterator<Item = usize>) -> String {
+        let mut cells: Vec<_> =
+            columns.into_iter().map(|at| self.cell(at)).filter(|cell| !cell.is_empty()).collect();
+        cells.dedup();
+        let timed: Vec<_> = cells
+            .iter()
+            .filter(|cell| cell.contains('\n') && cell.lines().all(|line| parse_time(line).is_some()))
+            .collect();
+        if let [starts, ends, ..] = timed[..] {
+            let hours: Vec<_> =
+                starts.lines().zip(ends.lines()).map(|(from, to)| format!("{from}-{to}")).collect();
+            cells.retain(|cell| cell.contains(char::is_alphabetic));
+            return format!("{} {}", cells.join(" "), hours.join(", ")).replace('\n', " ");
+        }
+
+        let (times, mut words): (Vec<&str>, Vec<&str>) =
+            cells.iter().partition(|cell| parse_time(cell).is_some());
+        if times.len() < 2 {
+            return cells.join("/").replace('\n', " ");
+        }
+
+        // Numbers after the first pair are sums and breaks, unless they go on from its end.
+        let is_later = |pair: &[&str]| {
+            parse_time(pair[0]) >= parse_time(times[1]) && parse_time(pair[1]) > parse_time(pair[0])
+        };
+        let pairs =
+            times.chunks(2).enumerate().filter(|(at, pair)| *at == 0 || (pair.len() == 2 && is_later(pair)));
+        let hours: Vec<_> = pairs.map(|(_, pair)| pair.join("-")).collect();
+        words.retain(|word| word.contains(char::is_alphabetic));
+        format!("{} {}", words.join(" "), hours.join(", ")).trim().replace('\n', " ")
     }
 
     /// Reads explanations such as `F = Early 07:00-15:30`, in one cell or in several.
-    pub(crate) fn legend(&self) -> BTreeMap<String, Vec<Hours>> {
+    pub(crate) fn legend(&self) -> BTreeMap<String, Timing> {
         let (mut legend, mut text) = (BTreeMap::new(), String::new());
         for part in self.filled().flat_map(|cell| cell.split([',', ';', '|', '\n'])) {
             let is_end = part.contains(':') && parse_time(part).is_some() && text.ends_with(char::is_numeric);
@@ -45,12 +90,13 @@ impl Row {
             } else {
                 format!("{text:.200}{}{part}", if is_end { "-" } else { " " })
             };
-            let (words, hours) = split_hours(&text);
-            let mut words = words
-                .split([' ', '=', ':'])
-                .filter(|word| !word.is_empty() && !word.to_lowercase().contains("gend"));
-            if !hours.is_empty() {
-                legend.extend(words.next().map(|code| (code.to_owned(), hours)));
+            let timing = Timing::parse(&text);
+            if timing.has_hours() {
+                let is_code = |word: &&str| {
+                    !word.is_empty() && !["legend", "legende", "legenda"].contains(&&*fold(word))
+                };
+                let code = timing.words.split([' ', '=', ':']).find(is_code);
+                legend.extend(code.map(|code| (code.to_owned(), timing.clone())));
                 text.clear();
             }
         }
@@ -61,6 +107,7 @@ impl Row {
 pub(crate) struct Table {
     /// Without empty ones.
     pub(crate) rows: Vec<Row>,
+    pub(crate) width: usize,
     is_month_first: Option<bool>,
 }
 
@@ -78,7 +125,8 @@ fn clean(cell: &str) -> String {
 }
 
 impl Table {
-    pub(crate) fn parse(text: &str) -> Result<Self, Refusal> {
+    /// Subtracts the size of the table from `cells_left`.
+    pub(crate) fn parse(text: &str, cells_left: &mut usize) -> Result<Self, Refusal> {
         // The library counts no empty line at the start of a record.
         let text = text.replace("\r\n", " \n").replace('\r', "\n").replace("\n\n", "\n \n");
         let records = |separator| {
@@ -91,33 +139,41 @@ impl Table {
                 .flatten()
         };
         let cells = |separator: &u8| records(*separator).take(50).map(|record| record.len()).sum::<usize>();
-        let (mut rows, mut count) = (Vec::new(), 0);
+        let mut rows = Vec::new();
+        let mut width = 0;
         for (line, record) in (1..).zip(records(b"|,;\t".iter().copied().max_by_key(cells).unwrap_or(b','))) {
-            count += record.len();
-            if count > CELLS_MAX || record.len() > COLUMNS_MAX {
+            let length = record.len() - record.iter().rev().take_while(|cell| cell.trim().is_empty()).count();
+            width = width.max(length);
+            if width > COLUMNS_MAX || width * (rows.len() + 1) > *cells_left {
                 return Err(Refusal::invalid_param(format!(
-                    "the table has more than {CELLS_MAX} cells or {COLUMNS_MAX} columns"
+                    "the roster has more than {CELLS_MAX} cells or {COLUMNS_MAX} columns"
                 )));
             }
-            rows.extend(
-                Some(Row { line, cells: record.iter().map(clean).collect() })
-                    .filter(|row| row.filled().next().is_some()),
-            );
+            let row = Row { line, cells: record.iter().take(length).map(clean).collect() };
+            rows.extend(Some(row).filter(|row| row.filled().next().is_some()));
         }
-        Ok(Self { is_month_first: is_month_first(rows.iter().flat_map(Row::filled)), rows })
+        *cells_left -= width * rows.len();
+
+        let mut table = Self { rows, width, is_month_first: None };
+        table.choose_order(None);
+        Ok(table)
+    }
+
+    pub(crate) fn choose_order(&mut self, choice: Option<bool>) {
+        self.is_month_first = is_month_first(self.rows.iter().flat_map(Row::filled), choice);
+    }
+
+    /// Returns the first and the last day in a cell.
+    pub(crate) fn days(&self, cell: &str) -> Option<(Day, Day)> {
+        Day::parse_range(cell, self.is_month_first.unwrap_or(false))
     }
 
     pub(crate) fn day(&self, cell: &str) -> Option<Day> {
-        Day::parse(cell, self.is_month_first.unwrap_or(false))
+        self.days(cell).map(|(first, _)| first)
     }
 
-    /// Refuses a date whose day and month cannot be told apart.
-    pub(crate) fn check_order(&self, cell: &str) -> Result<(), Refusal> {
-        if self.is_month_first.is_none() && Day::parse(cell, true) != Day::parse(cell, false) {
-            return Err(Refusal::invalid_param(format!(
-                "{cell:?} can begin with the day or the month: write dates as 2027-01-04"
-            )));
-        }
-        Ok(())
+    /// Returns true for a date whose day and month cannot be told apart.
+    pub(crate) fn is_ambiguous(&self, cell: &str) -> bool {
+        self.is_month_first.is_none() && Day::parse_range(cell, true) != Day::parse_range(cell, false)
     }
 }

@@ -2,9 +2,18 @@
 //! converted with `jiff`, as everywhere in the program.
 
 mod component;
-mod occurrences;
+mod event;
+mod file;
+mod flaw;
+mod rules;
+mod schedule;
+mod series;
+mod times;
 mod zone;
 
 pub use component::{Component, utc};
-pub use occurrences::{Calendar, CalendarError, Occurrence};
+pub use event::Occurrence;
+pub use file::{Calendar, CalendarError};
+pub use flaw::{Flaw, OddEvent};
+pub use schedule::Schedule;
 pub use zone::time_zone;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use alphorn_alerts::{
     queries::rotas::RotaQueries as _,
-    schedule::{DAY_MS, Shift, Zone},
+    schedule::{DAY_MS, Shift, Zone, clip},
 };
 use alphorn_egress::{Egress, EgressError};
 use alphorn_engine::{Engine, ReadError};
@@ -14,9 +14,8 @@ use alphorn_model::{
     rota::{HISTORY_MS, Period, Roster, Rota},
 };
 use alphorn_payloads::decode_text;
-use alphorn_rosters::{Colleague, Context, People, Plan, RosterFile};
+use alphorn_rosters::{Choices, Colleague, Context, People, Plan, Reading, RosterFile};
 use alphorn_store::Reader;
-use jiff::civil::Date;
 use tokio::sync::Semaphore;
 
 use super::FILE_BYTES_MAX;
@@ -52,11 +51,34 @@ pub(super) async fn download(egress: &Egress, url: &str) -> Result<RosterFile, R
 /// The content of some files.
 pub(super) struct Draft {
     pub(super) plan: Plan,
-    pub(super) skipped: Vec<String>,
+    pub(super) reading: Reading,
     /// From the first day to the last one.
     pub(super) span: Period,
     /// `None` for a subscription, which replaces all shifts that are not over.
-    windows: Option<Vec<Period>>,
+    pub(super) windows: Option<Periods>,
+}
+
+/// Periods in their order, of which none overlap.
+pub(super) struct Periods(Vec<Period>);
+
+impl Periods {
+    fn new(periods: impl Iterator<Item = Period>) -> Self {
+        let mut periods: Vec<_> = periods.collect();
+        periods.sort_unstable_by_key(|period| period.start);
+        periods.dedup_by(|next, last| {
+            let touches = next.start <= last.end;
+            if touches {
+                last.end = last.end.max(next.end);
+            }
+            touches
+        });
+        Self(periods)
+    }
+
+    pub(super) fn overlap(&self, other: Period) -> bool {
+        let first = self.0.partition_point(|period| period.end <= other.start);
+        self.0.get(first).is_some_and(|period| period.start < other.end)
+    }
 }
 
 /// What a draft changes.
@@ -76,7 +98,7 @@ impl Draft {
         rota: &Rota,
         roster: Roster,
         files: Vec<RosterFile>,
-        month: Option<Date>,
+        choices: Choices,
     ) -> Result<Self, Refusal> {
         let (turn, zone, now, mut people) =
             (TURN.acquire().await, Zone::named(&rota.zone)?, engine.now_ms(), Vec::<Colleague>::new());
@@ -89,23 +111,54 @@ impl Draft {
             people.extend(page);
         }
         let read = move || {
-            let (_turn, context) =
-                (turn, Context { today: zone.day(now), zone: zone.0, month, people: People::new(people) });
-            let reading = alphorn_rosters::read(&context, &files)?;
-            let span = reading
-                .windows
-                .iter()
-                .copied()
-                .reduce(|all, one| Period { start: all.start.min(one.start), end: all.end.max(one.end) });
-            let plan = Plan::new(&context, &reading, &roster)?;
+            let _turn = turn;
+            let context =
+                Context { today: zone.day(now), zone: zone.0, people: People::new(people), roster, choices };
+            let mut reading = alphorn_rosters::read(&context, &files)?;
+            // A wrong layout can result in too many names, and the planner needs the sheet to correct it.
+            let plan = Plan::new(&context, &reading).unwrap_or_else(|refusal| {
+                reading.refusal.get_or_insert(refusal);
+                Plan::default()
+            });
+
+            let windows = Periods::new(reading.windows.iter().copied());
+            let span = windows
+                .0
+                .first()
+                .zip(windows.0.last())
+                .map(|(first, last)| Period { start: first.start, end: last.end });
             Ok(Self {
                 plan,
-                skipped: reading.skipped,
+                reading,
                 span: span.unwrap_or(Period::at(now)),
-                windows: roster.subscription.is_none().then_some(reading.windows),
+                windows: context.roster.subscription.is_none().then_some(windows),
             })
         };
         tokio::task::spawn_blocking(read).await.map_err(|error| Refusal::caused_by(&error))?
+    }
+
+    pub(super) fn check_readable(&self) -> Result<(), Refusal> {
+        self.reading.refusal.clone().map_or(Ok(()), Err)
+    }
+
+    /// Names what a planner has to look at, if anything.
+    pub(super) fn doubts(&self) -> Option<String> {
+        let odd = self.reading.doubts.iter().map(|doubt| doubt.description.clone());
+        let all: Vec<_> = self.plan.questions().into_iter().chain(odd).collect();
+        // The text is cut, so only the number may show that another question has come.
+        match self.plan.open_count() + self.reading.doubts.len() {
+            0 => None,
+            1 => Some(all.join("; ")),
+            count => Some(format!("{count} questions: {}", all.join("; "))),
+        }
+    }
+
+    /// Returns true if something that could not be read may stand for a shift.
+    fn may_contain(&self, person: &str, shift: Period) -> bool {
+        self.reading.doubts.iter().any(|doubt| {
+            clip(shift, doubt.period).is_some()
+                && (doubt.people.is_empty() || doubt.people.iter().any(|one| one == person))
+        })
     }
 
     /// A program that has lost its data must not empty the rota.
@@ -125,26 +178,31 @@ impl Draft {
         now: TimestampMs,
     ) -> Result<Difference, ReadError> {
         let all = Period { start: now.saturating_sub(HISTORY_MS), end: now + 1_000 * DAY_MS };
+        // Somebody who may be on leave must not take the place of the fallback.
+        let mut planned = self.plan.shifts.clone();
+        planned.entry(rota.fallback.clone()).or_default().extend(&self.plan.unclear);
         let mut stored: BTreeMap<_, _> =
-            self.plan.shifts.keys().map(|person| (person.clone(), BTreeSet::new())).collect();
+            planned.keys().map(|person| (person.clone(), BTreeSet::new())).collect();
         for Shift { period, mut people, .. } in reader.roster_shifts(id, all)? {
             stored.entry(people.pop().unwrap_or_default()).or_default().insert((period.start, period.end));
         }
         let (mut result, none, texts) =
             (Difference::default(), BTreeSet::new(), OnCallTexts::of(rota.language));
         let period = |&(start, end): &(u64, u64)| Period { start, end };
-        let is_replaced = |old: &Period| {
-            self.windows
-                .as_ref()
-                .map_or(old.end > now, |windows| windows.iter().any(|window| window.contains(old.start)))
+        let unclear = Periods::new(self.plan.unclear.iter().map(period));
+        let is_replaced = |person: &str, old: Period| {
+            let is_inside =
+                self.windows.as_ref().map_or(old.end > now, |windows| windows.overlap(Period::at(old.start)));
+            is_inside && !unclear.overlap(old) && !self.may_contain(person, old)
         };
         // A subscription gains a day at its end every day, which is no news.
         let news_until = if self.windows.is_some() { all.end } else { now + 7 * DAY_MS };
         for (person, old) in stored {
-            let new = self.plan.shifts.get(&person).unwrap_or(&none);
+            let new = planned.get(&person).unwrap_or(&none);
             let added: Vec<_> =
                 new.difference(&old).map(period).filter(|added| added.end > all.start).collect();
-            let (removed, others): (Vec<_>, Vec<_>) = old.difference(new).map(period).partition(is_replaced);
+            let (removed, others): (Vec<_>, Vec<_>) =
+                old.difference(new).map(period).partition(|old| is_replaced(&person, *old));
             result.shifts.extend(new.iter().map(period).chain(others).map(|period| Shift {
                 period,
                 people: vec![person.clone()],

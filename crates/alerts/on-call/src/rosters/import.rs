@@ -4,31 +4,26 @@ use std::sync::Arc;
 
 use alphorn_alert_tables::prelude::*;
 use alphorn_alerts::{
-    access::require,
-    commands::audit,
-    people::is_active,
-    plan::check_id,
-    principal::Principal,
-    queries::rotas::RotaQueries as _,
-    schedule::{Zone, layer_shifts, parse_day},
+    access::require, commands::audit, plan::check_id, principal::Principal, queries::rotas::RotaQueries as _,
+    schedule::parse_day,
 };
 use alphorn_egress::Egress;
-use alphorn_engine::ReadError;
 use alphorn_model::form::{check_line, check_range};
 use alphorn_model::{
-    Aggregate, Fact, Refusal, TimestampMs,
+    Aggregate, Fact, Refusal,
     fact::RotaFact,
-    rota::{Period, Roster, RosterName, Rota, ShiftCode},
+    feature_level::FIFTH,
+    rota::{Roster, RosterName, Rota, SheetLayout, ShiftCode},
 };
-use alphorn_rosters::{CodeUse, NameUse, RosterFile};
-use alphorn_store::Reader;
+use alphorn_rosters::{Choices, RosterFile};
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::difference::{Draft, SUBSCRIPTION, download};
+use super::preview::{RosterPreview, preview};
 use crate::rotas;
 
-const GAPS_MAX: usize = 100;
+const ANSWERS_MAX: usize = 2_000;
 
 /// A roster, with answers about it. Those of earlier imports stay valid.
 #[derive(Default, Deserialize, JsonSchema)]
@@ -44,68 +39,36 @@ pub(crate) struct RosterImport {
     pub(crate) names: Vec<RosterName>,
     /// The rota to create if there is none with this id. It needs no layers.
     pub(crate) rota: Option<Rota>,
+    /// How sheets are read. The sheet of a subscription has an empty name.
+    pub(crate) layouts: Vec<SheetLayout>,
+    /// The first day that the files replace, such as `2027-01-04`. Their entries on other days are left out.
+    pub(crate) first_day: Option<String>,
+    /// The last such day.
+    pub(crate) last_day: Option<String>,
+    /// Whether the response has `sheets`. A preview then returns a `problem` instead of refusing the roster.
+    pub(crate) with_sheets: bool,
 }
 
-/// What an import changes.
-#[derive(Serialize, JsonSchema)]
-pub(crate) struct RosterPreview {
-    /// The days of the roster.
-    period: Period,
-    /// The time zone of the rota.
-    zone: String,
-    codes: Vec<CodeUse>,
-    names: Vec<NameUse>,
-    /// The number of new shifts.
-    added: usize,
-    /// The number of shifts from earlier imports that are removed.
-    removed: usize,
-    /// The first 100 periods from now to its end in which only the fallback is on duty.
-    gaps: Vec<Period>,
-    /// The length of all such periods.
-    uncovered_ms: u64,
-    /// Sheets, rows and events that were not understood.
-    skipped: Vec<String>,
-}
-
-fn preview(
-    reader: &Reader<'_>,
-    (id, rota): (&str, &Rota),
-    draft: &Draft,
-    now: TimestampMs,
-) -> Result<RosterPreview, ReadError> {
-    let (mut difference, ahead) =
-        (draft.compare(reader, (id, rota), now)?, Period { start: now, end: draft.span.end.max(now) });
-    for layer in &rota.layers {
-        difference.shifts.extend(layer_shifts(&Zone::named(&rota.zone)?, layer, ahead)?);
+impl RosterImport {
+    fn choices(&self) -> Result<Choices, Refusal> {
+        let month = self.month.as_ref().map(|month| parse_day(&format!("{month}-01"))).transpose();
+        let month = month.map_err(|_| Refusal::invalid_param("expected a month such as 2027-01"))?;
+        let [first, last] =
+            [&self.first_day, &self.last_day].map(|day| day.as_deref().map(parse_day).transpose());
+        let days = match (first?, last?) {
+            (None, None) => None,
+            _ if self.files.is_empty() => {
+                return Err(Refusal::invalid_param("a subscription replaces all days: choose none"));
+            }
+            (Some(first), Some(last)) if first <= last => Some(first..=last),
+            _ => {
+                return Err(Refusal::invalid_param(
+                    "expected a first day, and a last day that is not before it",
+                ));
+            }
+        };
+        Ok(Choices { month, days, layouts: self.layouts.clone(), ..Choices::default() })
     }
-    let mut covered: Vec<_> = reader
-        .rota_overrides(id, ahead)?
-        .iter()
-        .filter(|change| change.replaces.is_none())
-        .map(|change| change.period)
-        .collect();
-    for own in difference.shifts.chunk_by(|one, next| one.people == next.people) {
-        if is_active(reader, &own[0].people[0])? {
-            covered.extend(own.iter().map(|shift| shift.period).filter(|period| period.start < ahead.end));
-        }
-    }
-    covered.sort_unstable_by_key(|period| period.start);
-    let (mut gaps, mut reached) = (Vec::new(), now);
-    for period in covered.into_iter().chain([Period::at(ahead.end)]) {
-        gaps.extend((period.start > reached).then_some(Period { start: reached, end: period.start }));
-        reached = reached.max(period.end);
-    }
-    Ok(RosterPreview {
-        period: draft.span,
-        zone: rota.zone.clone(),
-        codes: draft.plan.codes.clone(),
-        names: draft.plan.names.clone(),
-        added: difference.added,
-        removed: difference.removed,
-        uncovered_ms: gaps.iter().map(|gap| gap.end - gap.start).sum(),
-        gaps: gaps.into_iter().take(GAPS_MAX).collect(),
-        skipped: draft.skipped.clone(),
-    })
 }
 
 /// Returns what a roster changes, and with `save` imports it. Subscribing needs `egress`.
@@ -116,13 +79,12 @@ pub(crate) async fn import(
     request: RosterImport,
     save: bool,
 ) -> Result<RosterPreview, Refusal> {
-    let (engine, RosterImport { mut files, url, month, codes, names, rota }) = (&principal.engine, request);
+    let engine = &principal.engine;
+    let choices = Choices { can_remember: engine.feature_level().await? >= FIFTH, ..request.choices()? };
+    let RosterImport { mut files, url, codes, names, rota, with_sheets, .. } = request;
     check_id(&id)?;
-    check_range("the number of answers", codes.len() + names.len(), 0..=1_000)?;
-    let month = month
-        .map(|month| parse_day(&format!("{month}-01")))
-        .transpose()
-        .map_err(|_| Refusal::invalid_param("expected a month such as 2027-01"))?;
+    check_range("the number of answers", codes.len() + names.len(), 0..=ANSWERS_MAX)?;
+
     let key = id.clone();
     let read = principal.read(move |reader, context| {
         require(context.access.can_edit_rotas())?;
@@ -145,16 +107,32 @@ pub(crate) async fn import(
         files.push(download(egress, url.trim()).await?);
         roster.subscription = Some(engine.seal(SUBSCRIPTION, &url.trim()));
     }
-    let draft = Draft::read(engine, &rota, roster.clone(), files, month).await?;
-    let shared = Arc::new((id.clone(), rota, draft));
+
+    let mut draft = Draft::read(engine, &rota, roster.clone(), files, choices).await?;
+    if save || !with_sheets {
+        draft.check_readable()?;
+    }
+    let sheets = std::mem::take(&mut draft.reading.sheets);
+    let shared = Arc::new((id, rota, draft));
     let copy = Arc::clone(&shared);
-    let result = principal
+    let mut result = principal
         .read(move |reader, context| preview(reader, (&copy.0, &copy.1), &copy.2, context.now))
         .await?;
-    if !save {
-        return Ok(result);
+    if with_sheets {
+        result.sheets = sheets;
     }
-    let decision = principal.change(Aggregate::Rota(id), move |reader, context| {
+    if save {
+        publish(principal, shared, roster).await?;
+    }
+    Ok(result)
+}
+
+async fn publish(
+    principal: &Principal,
+    shared: Arc<(String, Rota, Draft)>,
+    roster: Roster,
+) -> Result<(), Refusal> {
+    let decision = principal.change(Aggregate::Rota(shared.0.clone()), move |reader, context| {
         let (id, rota, draft) = &*shared;
         require(context.access.can_edit_rotas())?;
         if let Some(questions) = draft.plan.questions() {
@@ -166,18 +144,26 @@ pub(crate) async fn import(
             rotas::check(reader, rota, None)?;
             facts.push(Fact::Rota(RotaFact::Saved(Box::new(rota.clone()))));
         }
+
+        let mut roster =
+            Roster { layouts: draft.reading.layouts.clone(), ..draft.plan.answers(roster.clone()) };
+        // Earlier programs cannot read hours by weekday. With the new fields, the engine refuses them until the upgrade is finalised.
+        let has_weekdays =
+            draft.plan.codes.iter().any(|code| code.meaning.hours.contains(char::is_alphabetic));
+        if has_weekdays || reader.feature_level()? >= FIFTH {
+            roster.planner = Some(context.access.user.clone());
+            roster.period = draft.windows.is_some().then_some(draft.span);
+        }
+
         let action = context
             .action("alerts.import_roster", id)
             .with("added", difference.added)
             .with("removed", difference.removed);
-        facts.extend([
-            Fact::Rota(RotaFact::RosterSaved(Box::new(draft.plan.answers(roster.clone())))),
-            audit(action),
-        ]);
+        facts.extend([Fact::Rota(RotaFact::RosterSaved(Box::new(roster))), audit(action)]);
         facts.extend(difference.facts);
         Ok(facts)
     });
-    decision.await.map(|()| result)
+    decision.await
 }
 
 /// Removes the imported shifts, the answers and the subscription.
