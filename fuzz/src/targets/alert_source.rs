@@ -3,6 +3,8 @@
 use alphorn_alert_sources::sources::{Update, parse_updates};
 use alphorn_model::alert::Language;
 use alphorn_model::integration::{Mapping, SourceFormat};
+use alphorn_model::source_inbox::SourceMessage;
+use alphorn_payloads::rules::{History, KnownProblem, Rule, check_rule, judge, propose_ending};
 use alphorn_payloads::{Body, Payload, parse_request};
 use axum::http::{HeaderMap, HeaderValue};
 
@@ -54,19 +56,30 @@ fn run(input: &[u8]) -> String {
             Body::read(&HeaderMap::new(), input)
         };
         let updates = parse_updates(format, &mapping, &body, Language::default()).ok()?;
-        for Update { signal, .. } in &updates {
-            assert_eq!(signal.key.len(), 32);
-            assert!(signal.title.chars().count() <= 120 && signal.text.chars().count() <= 600, "{signal:?}");
-            assert!(
-                !format!("{}{}", signal.title, signal.text.replace('\n', "")).contains(char::is_control),
-                "{signal:?}"
-            );
+        for Update { message, .. } in &updates {
+            check_message(message);
         }
         Some(updates.len().min(3))
     });
     let senders =
         [("accept", ""), ("accept", "{/text} {/a/0}"), ("x-github-event", ""), ("x-gitlab-event", "")];
     format!("{counts:?} {:?}", senders.map(|(header, template)| check_hook(header, template, input)))
+}
+
+/// Also uses the message as an example for a rule, and as a pattern.
+fn check_message(message: &SourceMessage) {
+    let SourceMessage { key, subject, text, .. } = message;
+    assert_eq!(key.len(), 32);
+    assert!(subject.chars().count() <= 600 && text.chars().count() <= 2_000, "{message:?}");
+    assert!(!format!("{subject}{}", text.replace('\n', "")).contains(char::is_control), "{message:?}");
+
+    let mut rule =
+        propose_ending(message, &SourceMessage { subject: format!("{subject} failed"), ..message.clone() });
+    rule.pattern.text.clone_from(text);
+    let rules = Vec::from_iter(check_rule(&rule).map(|()| Rule::new("rule", &rule)));
+
+    let problems = vec![KnownProblem::new(key, text, subject, 1), KnownProblem::new("other", text, text, 1)];
+    drop(judge(message, &rules, &History { problems, now: 0, has_mapping: true }));
 }
 
 /// Returns the number of tags in the message, up to 3.

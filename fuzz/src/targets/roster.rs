@@ -1,7 +1,7 @@
 //! Rosters as tables and calendars.
 
 use alphorn_model::rota::Roster;
-use alphorn_rosters::{Colleague, Context, People, Plan, RosterFile, SHIFT_MS_MAX, read};
+use alphorn_rosters::{Choices, Colleague, Context, People, Plan, RosterFile, SHIFT_MS_MAX, read};
 use jiff::{civil::date, tz::TimeZone};
 
 use super::Target;
@@ -37,11 +37,12 @@ fn run(input: &[u8]) -> String {
     let context = Context {
         zone: TimeZone::get("Europe/Zurich").unwrap_or(TimeZone::UTC),
         today: date(2027, 1, 1),
-        month: None,
+        roster: Roster::default(),
+        choices: Choices { is_unattended: input.len().is_multiple_of(2), ..Choices::default() },
         people,
     };
     let files = [RosterFile { name: String::new(), text: String::from_utf8_lossy(input).into_owned() }];
-    match read(&context, &files).and_then(|reading| Plan::new(&context, &reading, &Roster::default())) {
+    match read(&context, &files).and_then(|reading| Plan::new(&context, &reading)) {
         Ok(plan) => {
             assert!(
                 plan.shifts

@@ -3,13 +3,14 @@
 mod cap;
 mod integrations;
 mod source_calls;
+mod teaching;
 
 use alphorn_alerts::api::{request::BASE, text_operation};
 use alphorn_http::ApiBuilder;
 use serde_json::{Value, json};
 
 pub(crate) fn add(api: ApiBuilder) -> ApiBuilder {
-    source_calls::add(integrations::add(cap::add(api)))
+    source_calls::add(teaching::add(integrations::add(cap::add(api))))
 }
 
 pub(crate) fn describe(document: &mut Value) {

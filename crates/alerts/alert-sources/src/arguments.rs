@@ -3,7 +3,7 @@
 use alphorn_alerts::arguments::ChangeOptions;
 use alphorn_host::args::key_and_value;
 use alphorn_model::{cap::CapSeverity, integration::SourceFormat};
-use clap::Subcommand;
+use clap::{ArgGroup, Args, Subcommand};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 /// `alphorn source`
@@ -52,8 +52,57 @@ pub enum SourceRequest {
         #[arg(long, conflicts_with = "allow")]
         off: bool,
     },
+    /// List what a source has sent, the outcome of each message, and the refused requests.
+    Inbox {
+        /// Id of the source.
+        id: String,
+    },
+    /// Propose a rule from a message of the inbox, and show what it would have done.
+    Teach(Box<Lesson>),
+    /// List the rules of a source.
+    Rules {
+        /// Id of the source.
+        id: String,
+    },
+    /// Delete a rule of a source.
+    Forget {
+        /// What is changed, and in whose name.
+        #[command(flatten)]
+        change: ChangeOptions,
+        /// Id of the rule.
+        rule: String,
+    },
     /// Delete a source.
     Delete(ChangeOptions),
+}
+
+/// `alphorn source teach`
+#[derive(Clone, Debug, Args, Serialize, Deserialize)]
+#[command(group(ArgGroup::new("meaning").required(true)))]
+pub struct Lesson {
+    /// What is changed, and in whose name.
+    #[command(flatten)]
+    pub change: ChangeOptions,
+    /// Number of the message, from `alphorn source inbox`.
+    pub message: i64,
+    /// Such messages raise an alert.
+    #[arg(long, group = "meaning")]
+    pub raises: bool,
+    /// Such messages end problems like the one in this message.
+    #[arg(long, group = "meaning", value_name = "MESSAGE")]
+    pub ends: Option<i64>,
+    /// Such messages need no alert.
+    #[arg(long, group = "meaning")]
+    pub routine: bool,
+    /// With --routine: raise an alert if none arrives for this time.
+    #[arg(long, value_name = "SECONDS")]
+    pub expect: Option<u32>,
+    /// Replace a part of the proposal: subject, text, problem-subject, problem-text or sender; can be repeated.
+    #[arg(long, value_name = "PART=PATTERN", value_parser = key_and_value)]
+    pub part: Vec<(String, String)>,
+    /// Save the rule.
+    #[arg(long)]
+    pub save: bool,
 }
 
 /// `alphorn webhook`

@@ -1,5 +1,7 @@
 //! `alphorn source`, `alphorn webhook` and `alphorn cap`.
 
+mod teaching;
+
 use alphorn_alerts::cli::execute_on_server;
 use alphorn_config::Config;
 use alphorn_host::control::execute;
@@ -60,6 +62,10 @@ pub fn source(config: &Config, output: Output, request: &SourceRequest) -> anyho
         SourceRequest::Mail { listen, .. } => {
             format!("Saved. `alphorn doctor` says whether the server listens on {listen}.\n")
         }
+        SourceRequest::Inbox { .. } => teaching::inbox(result),
+        SourceRequest::Teach(lesson) => teaching::lesson(result, lesson.save),
+        SourceRequest::Rules { .. } => teaching::rules(result),
+        SourceRequest::Forget { .. } => "Deleted the rule.\n".to_owned(),
         SourceRequest::Delete(_) => "Deleted the source.\n".to_owned(),
     })
 }

@@ -9,13 +9,18 @@ use alphorn_model::{
     cap::CapSource,
     fact::Actor,
     integration::{Mapping, Source},
+    source_inbox::RuleMeaning,
 };
 use futures_util::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::arguments::{CapRequest, SourceRequest, WebhookRequest};
+use crate::arguments::{CapRequest, Lesson, SourceRequest, WebhookRequest};
 use crate::mail_port::{self, MailSettings};
+use crate::sources::{
+    inbox,
+    teaching::{self, RuleExample, RuleProposal},
+};
 use crate::{cap, sources, webhooks};
 
 /// A request to the server.
@@ -87,10 +92,51 @@ async fn source(engine: &Engine, request: SourceRequest) -> Result<Value, Refusa
         )
         .await
         .map(|()| json!({})),
+        SourceRequest::Inbox { id } | SourceRequest::Rules { id } => {
+            Ok(json!(inbox::read(&observer(engine), id).await?))
+        }
+        SourceRequest::Teach(lesson) => teach(engine, *lesson).await,
+        SourceRequest::Forget { change, rule } => {
+            teaching::delete(&author(engine, &change)?, change.id, rule).await.map(|()| json!({}))
+        }
         SourceRequest::Delete(change) => {
             sources::delete(&author(engine, &change)?, change.id).await.map(|()| json!({}))
         }
     }
+}
+
+async fn teach(engine: &Engine, lesson: Lesson) -> Result<Value, Refusal> {
+    let principal = author(engine, &lesson.change)?;
+    let source = lesson.change.id;
+    let meaning = match lesson.ends {
+        Some(_) => RuleMeaning::Ends,
+        None if lesson.routine => RuleMeaning::Routine,
+        None => RuleMeaning::Raises,
+    };
+
+    let example = RuleExample { message: lesson.message, meaning, problem: lesson.ends };
+    let RuleProposal { id, mut rule } = teaching::propose(&principal, source.clone(), example).await?;
+    rule.expected_seconds = lesson.expect;
+    for (part, value) in lesson.part {
+        match (part.as_str(), &mut rule.problem) {
+            ("subject", _) => rule.pattern.subject = value,
+            ("text", _) => rule.pattern.text = value,
+            ("problem-subject", Some(problem)) => problem.subject = value,
+            ("problem-text", Some(problem)) => problem.text = value,
+            ("sender", _) => rule.sender = Some(value).filter(|sender| !sender.is_empty()),
+            _ => {
+                return Err(Refusal::invalid_param(
+                    "expected subject, text or sender, or with --ends problem-subject or problem-text",
+                ));
+            }
+        }
+    }
+
+    let preview = teaching::preview(&principal, source.clone(), id.clone(), rule.clone()).await?;
+    if lesson.save {
+        teaching::save(&principal, source, id.clone(), rule.clone()).await?;
+    }
+    Ok(json!({ "id": id, "rule": rule, "preview": preview }))
 }
 
 async fn webhook(engine: &Engine, request: WebhookRequest) -> Result<Value, Refusal> {

@@ -12,7 +12,7 @@ use crate::mail_port::MailPort;
 pub(crate) fn add_checks(node: &Node, alerts: &Alerts, port: &Arc<MailPort>) {
     node.checks.add(Check::rarely("feeds", "runbooks.md#the-internet-is-gone"), alerts, feeds_and_webhooks);
 
-    let check = Check::often("incoming mail", "sources.md#e-mail").local();
+    let check = Check::often("incoming mail", "mail-from-devices.md#when-nothing-arrives").local();
     node.checks.add(check, &(alerts.clone(), Arc::clone(port)), async |(alerts, port)| {
         Ok(incoming_mail(&alerts, &port))
     });
@@ -33,7 +33,7 @@ fn incoming_mail(alerts: &Alerts, port: &MailPort) -> Vec<Finding> {
         .map(|last| {
             Finding::fault(
                 "incoming mail",
-                format!("an e-mail was refused: {}", last.reason),
+                format!("an e-mail did not arrive: {}", last.reason),
                 "correct the settings of that device",
             )
             .about("refused")

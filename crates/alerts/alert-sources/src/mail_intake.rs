@@ -1,22 +1,23 @@
 //! Receives the e-mails of sources by SMTP. Nothing is ever passed on, and no report is sent back.
 
+mod command;
+mod connection;
+mod delivery;
+mod progress;
 mod session;
+mod sign_in;
 
 use std::{net::IpAddr, sync::Arc, time::Duration};
 
 use alphorn_alerts::service::Alerts;
 use alphorn_engine::budget::Caller;
-use tokio::{
-    io::AsyncWriteExt as _,
-    net::TcpListener,
-    time::{sleep, timeout},
-};
+use tokio::{io::AsyncWriteExt as _, net::TcpListener, time::sleep};
 
 use crate::mail_port::{MailPort, MailSettings};
 
 const CONNECTIONS_MAX: usize = 100;
 const PEER_CONNECTIONS_MAX: usize = 25;
-const SESSION_TIMEOUT: Duration = Duration::from_secs(300);
+const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Keeps the port as the settings say, until the future is dropped.
@@ -53,29 +54,30 @@ async fn accept(
     port.status.lock().error = None;
     loop {
         let Ok((mut stream, address)) = listener.accept().await else {
-            sleep(Duration::from_millis(100)).await;
+            sleep(ACCEPT_PAUSE).await;
             continue;
         };
+
         let peer = Arc::new(address.ip().to_canonical());
         peers.retain(|peer| Arc::strong_count(peer) > 1);
         let is_busy = peers.len() >= CONNECTIONS_MAX
             || peers.iter().filter(|other| **other == peer).count() >= PEER_CONNECTIONS_MAX;
         let refusal = match settings.allows(*peer) {
-            false => Some((554, format!("{peer} is not in an allowed network"))),
-            true => is_busy.then(|| (421, format!("too many connections for one more from {peer}"))),
+            false => Some((554, "is not in an allowed network")),
+            true => is_busy.then_some((421, "came while too many connections were open")),
         };
         if let Some((code, reason)) = refusal {
             // The buffer of a new socket takes this without waiting.
-            let _may_be_gone = stream.write_all(format!("{code} {reason}\r\n").as_bytes()).await;
-            port.note_refusal(alerts.engine.now_ms(), reason);
+            let _may_be_gone = stream.write_all(format!("{code} {peer} {reason}\r\n").as_bytes()).await;
+            port.note_refusal(alerts.engine.now_ms(), *peer, reason);
             continue;
         }
+
         peers.push(Arc::clone(&peer));
         let alerts = alerts.clone();
         let port = Arc::clone(port);
         tokio::spawn(async move {
-            let session = Caller::scope(*peer, Box::pin(session::serve(&alerts, &port, stream, *peer)));
-            let _sender_retries = timeout(SESSION_TIMEOUT, session).await;
+            Caller::scope(*peer, Box::pin(session::serve(&alerts, &port, stream, *peer))).await;
         });
     }
 }

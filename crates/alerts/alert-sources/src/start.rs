@@ -27,7 +27,7 @@ struct Sources {
 
 /// Creates the part.
 pub fn start(node: &Node, alerts: &Alerts) -> Box<dyn Part> {
-    let port = Arc::new(MailPort::new(&alerts.engine));
+    let port = Arc::new(MailPort::new(node));
     doctor::add_checks(node, alerts, &port);
     tokio::spawn(after_unmute(mail_intake::run(alerts.clone(), Arc::clone(&port))));
 
@@ -35,7 +35,11 @@ pub fn start(node: &Node, alerts: &Alerts) -> Box<dyn Part> {
         port,
         signals: changes(&node.engine, |fact| match fact {
             Fact::Source(
-                SourceFact::Called {} | SourceFact::RequestRefused(_) | SourceFact::RequestRead(_),
+                SourceFact::Called {}
+                | SourceFact::RequestRefused(_)
+                | SourceFact::RequestRead(_)
+                | SourceFact::MessageReceived(..)
+                | SourceFact::RoutineReceived(_),
             ) => false,
             other => matches!(other, Fact::Source(_)),
         }),

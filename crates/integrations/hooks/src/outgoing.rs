@@ -146,6 +146,7 @@ fn read_batch(
         // What was written while one of them was not in the room is never sent.
         let after = after.max(stored.cursor).max(member.since).max(owner.since);
         let view = View::new(reader, user.as_str(), "", hooks.engine().now_ms());
+        reader.require_intact_messages();
         for event in reader.timeline_forwards(member.room, after, Position::END, EVENTS_MAX)? {
             let event = event?;
             let (position, id) = (event.position, event.event_id.to_string());

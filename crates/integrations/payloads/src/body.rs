@@ -10,6 +10,7 @@ use serde_json::Value;
 
 use crate::{
     encoding::{decode_text, form_fields, unescape},
+    pattern::Pattern,
     relaxed_json,
 };
 
@@ -19,6 +20,10 @@ const INFLATED_BYTES_MAX: u64 = 1 << 20;
 const FORM_FIELDS_MAX: usize = 100;
 const READABLE_CHARS_MAX: usize = 12_000;
 
+/// Some systems send all their settings with each request.
+static SECRET_FIELD: Pattern =
+    Pattern::new(r"(?i)(password|passwd|_pass|secret|token|api_?key|authorization)$");
+
 /// The body of a request.
 #[derive(Debug)]
 pub struct Body {
@@ -27,7 +32,7 @@ pub struct Body {
     /// Its size without compression.
     pub size_bytes: usize,
     /// The sender of an e-mail.
-    pub(crate) sender: String,
+    pub sender: String,
     pub(crate) text: String,
 }
 
@@ -69,6 +74,7 @@ fn add_lines(name: &str, value: &Value, text: &mut String) {
         Value::Object(fields) => return fields.iter().for_each(|(name, value)| add_lines(name, value, text)),
         Value::Array(items) => return items.iter().for_each(|item| add_lines(name, item, text)),
         Value::Null => return,
+        _ if SECRET_FIELD.matches(name) => "…".to_owned(),
         Value::String(value) => value.trim().to_owned(),
         scalar => scalar.to_string(),
     };

@@ -9,6 +9,7 @@ mod markup;
 pub mod monitoring;
 mod pattern;
 mod relaxed_json;
+pub mod rules;
 mod text;
 
 pub use body::{Body, is_compressed};

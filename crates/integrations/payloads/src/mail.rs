@@ -11,11 +11,11 @@ use crate::{body::Body, encoding::decode_text, pattern::Pattern};
 
 fn text_of<'a>(message: &'a Message<'_>) -> Cow<'a, str> {
     let texts = message.text_bodies().chain(message.html_bodies()).map(|part| match &part.body {
-        // The library keeps neither rows nor cells apart, and misses breaks with attributes.
+        // The library keeps neither rows nor cells apart, and misses breaks with attributes. It can drop a plain blank between tags.
         PartType::Html(html) => {
             static BREAK: Pattern = Pattern::new(r"(?i)<(br|/tr|/div|/li|/p|/h\d)\b[^<>]*>");
             static CELL: Pattern = Pattern::new(r"(?i)</t[dh]>");
-            html_to_text(&CELL.replace(&BREAK.replace(html, "<br>"), " ")).into()
+            html_to_text(&CELL.replace(&BREAK.replace(html, "<br>"), "&#32;")).into()
         }
         _ => Cow::from(part.text_contents().unwrap_or_default()),
     });

@@ -1,17 +1,16 @@
 //! Understands monitoring systems and devices, whether they send their own fields, a chat message or an e-mail.
 
-mod devices;
 mod fields;
 mod groups;
 mod headlines;
+mod mapping;
 mod message;
 mod report;
 #[cfg(test)]
 mod tests;
 
-use alphorn_model::integration::SourceFormat;
+use alphorn_model::integration::{Mapping, SourceFormat};
 
-pub use self::headlines::prtg_state;
 use self::message::Message;
 pub use self::report::{REPORTS_MAX, Report, State};
 use crate::body::Body;
@@ -33,8 +32,24 @@ pub fn read(format: SourceFormat, body: &Body) -> Option<Vec<Report>> {
         .or_else(|| Some(vec![headlines::read(format, &message)?]))
 }
 
-/// Returns what the text of any device says, or `None` if there is no text.
+/// Returns what a request says according to a mapping, or `None` if that does not fit it.
 #[must_use]
-pub fn read_text(body: &Body) -> Option<Report> {
-    Some(devices::read(&Message::of(body)?, &body.sender))
+pub fn read_mapped(mapping: &Mapping, body: &Body) -> Option<Vec<Report>> {
+    let mut reports = mapping::read(mapping, &body.json)?;
+
+    // Without a key, the title names the problem. But known systems give their recoveries another title.
+    if let [report] = reports.as_mut_slice()
+        && mapping.key.is_empty()
+        && let Some([known]) = read(SourceFormat::Json, body).as_deref()
+    {
+        report.key.clone_from(&known.key);
+    }
+    Some(reports)
+}
+
+/// Returns the first line of any message and the rest, or `None` if there is no text.
+#[must_use]
+pub fn read_text(body: &Body) -> Option<(String, String)> {
+    let message = Message::of(body)?;
+    Some((message.headline().to_owned(), message.lines[1..].join("\n")))
 }

@@ -1,6 +1,6 @@
 //! Regular expressions in constants.
 
-use std::sync::OnceLock;
+use std::{ops::Range, sync::OnceLock};
 
 use regex_lite::{Captures, Regex};
 
@@ -18,6 +18,10 @@ impl Pattern {
 
     pub(crate) fn find<'a>(&self, text: &'a str) -> Option<Captures<'a>> {
         self.regex()?.captures(text)
+    }
+
+    pub(crate) fn ranges(&self, text: &str) -> Vec<Range<usize>> {
+        self.regex().into_iter().flat_map(|regex| regex.find_iter(text)).map(|found| found.range()).collect()
     }
 
     pub(crate) fn matches(&self, text: &str) -> bool {

@@ -27,7 +27,7 @@ use serde_json::json;
 use crate::queries::sources::SourceQueries as _;
 use crate::{
     call_list::CallList,
-    sources::{WINDOW_MS, intake, parse_updates, refusals},
+    sources::{WINDOW_MS, intake, parse_heartbeat, parse_updates, refusals},
 };
 
 /// Larger bodies take so long to parse that other requests would wait for a thread.
@@ -173,8 +173,9 @@ async fn store_signals(
         parse_updates(source.format, &mapping, &body, language)
             .map(|updates| (updates, Format::of(&body.json)))
     };
+
     let (updates, form) = if body.is_empty() && source.heartbeat_seconds.is_some() {
-        (Vec::new(), Format::Other)
+        (parse_heartbeat(source.format, &mapping, &read(), language), Format::Other)
     } else if body.len() <= LARGE_BODY_BYTES && !is_compressed(&body) {
         parse()?
     } else {

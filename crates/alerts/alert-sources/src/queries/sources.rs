@@ -1,15 +1,31 @@
 //! Queries about sources.
 
-use alphorn_model::TimestampMs;
-use alphorn_store::{Reader, Result};
+use alphorn_alert_tables::StoredSignal;
+use alphorn_model::{Position, TimestampMs};
+use alphorn_store::{Reader, Result, sql::from_json};
+
+/// Most open states of one problem that a recovery ends.
+const OPEN_STATES_MAX: usize = 200;
 
 #[easy_ext::ext(SourceQueries)]
 pub(crate) impl Reader<'_> {
-    /// Returns the keys of active signals that start with a prefix.
-    fn active_signal_keys(&self, source: &str, prefix: &str) -> Result<Vec<String>> {
-        let sql = "SELECT DISTINCT key FROM alert_signals INDEXED BY alert_signals_by_key \
-                   WHERE source = ?1 AND key > ?2 AND key < ?2 || '~' AND active = 1 LIMIT 200";
-        self.all(sql, (source, prefix), |row| row.get(0))
+    /// Returns the active signals whose keys start with a prefix, and the last inactive one, newest first.
+    fn signals_of_problem(&self, source: &str, prefix: &str) -> Result<Vec<StoredSignal>> {
+        let of_problem = "alert_signals INDEXED BY alert_signals_by_key WHERE source = ?1 AND key > ?2 AND key < ?2 || '~'";
+        let sql = format!(
+            "SELECT pos, time, signal, alert, active FROM alert_signals WHERE pos IN \
+             (SELECT max(pos) FROM {of_problem} GROUP BY iif(active, key, '')) ORDER BY pos DESC LIMIT ?3"
+        );
+
+        self.all(&sql, (source, prefix, OPEN_STATES_MAX), |row| {
+            Ok(StoredSignal {
+                position: Position(row.get(0)?),
+                time: row.get(1)?,
+                signal: from_json(row, 2)?,
+                alert: row.get(3)?,
+                is_active: row.get(4)?,
+            })
+        })
     }
 
     /// Returns when the oldest signal that waits for an alert was received.

@@ -8,67 +8,38 @@ use alphorn_alerts::{
 use alphorn_model::{
     Refusal,
     alert::Language,
-    integration::{Mapping, Signal, SourceFormat},
-    json::text_at,
+    integration::{Mapping, SourceFormat},
+    source_inbox::{MessageState, SourceMessage},
 };
 use alphorn_payloads::{
     Body,
-    monitoring::{self, REPORTS_MAX, Report, State, prtg_state},
+    monitoring::{self, Report, State},
     notification_text,
+    rules::{PROBLEM_KEY_CHARS, TEXT_KEY_PREFIX, without_readings},
 };
-use serde_json::Value;
 
 use super::shorten;
 use crate::texts::SourceTexts;
 
-/// The start of a signal's key, which all variants of a problem share.
-pub(super) const PROBLEM_KEY_CHARS: usize = 16;
+/// Rules read more of a free text than an alert can show.
+const FREE_SUBJECT_CHARS_MAX: usize = 600;
+const FREE_TEXT_CHARS_MAX: usize = 2_000;
+
+/// After this many characters, even another time makes a free text a different one.
+const COMPARED_CHARS_MAX: usize = 12_000;
+
+const SENDER_CHARS_MAX: usize = 254;
 
 /// What a request says about one problem.
 #[derive(Debug, Clone)]
 pub struct Update {
-    /// The problem.
-    pub signal: Signal,
-    /// Its state.
-    pub state: State,
-    /// Whether the request has the format of its source.
-    pub is_recognised: bool,
+    /// The message.
+    pub message: SourceMessage,
+    /// For what only resembles the recovery of a known system: the same as free text, in case that it ends nothing.
+    pub as_text: Option<SourceMessage>,
 }
 
-impl Update {
-    fn new(
-        Report { key, variant, mut title, mut text, state }: Report,
-        is_recognised: bool,
-        language: Language,
-    ) -> Self {
-        let texts = SourceTexts::of(language);
-        let label = (state == State::NoData)
-            .then_some(texts.no_data)
-            .or((!is_recognised).then_some(texts.unreadable));
-        if let Some(label) = label {
-            title = Texts::of(language).labelled(label, &title);
-        }
-        if title.chars().count() > TITLE_CHARS_MAX {
-            text = format!("{title}\n{text}");
-        }
-        let title = shorten(&title.replace(char::is_control, " "), TITLE_CHARS_MAX);
-        let text =
-            shorten(&text.replace(|letter: char| letter.is_control() && letter != '\n', " "), TEXT_CHARS_MAX);
-        let mut key = short_hash(&key, 2 * PROBLEM_KEY_CHARS);
-        if !variant.is_empty() {
-            key.replace_range(PROBLEM_KEY_CHARS.., &short_hash(&variant, PROBLEM_KEY_CHARS));
-        }
-        Self { signal: Signal { key, title, text }, state, is_recognised }
-    }
-}
-
-/// A problem that is only a text, whose first line is its title.
-fn of_text(text: &str) -> Option<Report> {
-    let (title, rest) = text.split_once('\n').unwrap_or((text, ""));
-    (!text.is_empty()).then(|| Report::new(text, title, rest, State::Problem))
-}
-
-/// Returns what the request of a source says. If it does not have the format, its text is a problem.
+/// Returns what the request of a source says. If it does not have the format, it is a free text.
 ///
 /// # Errors
 /// If it contains nothing to read.
@@ -78,57 +49,153 @@ pub fn parse_updates(
     body: &Body,
     language: Language,
 ) -> Result<Vec<Update>, Refusal> {
-    let message = || of_text(&notification_text(&body.json));
-    let reports = match format {
-        SourceFormat::Heartbeat | SourceFormat::Watcher => Some(Vec::new()),
-        SourceFormat::Json => mapped(mapping, &body.json),
-        SourceFormat::Slack => monitoring::read(format, body).or_else(|| Some(vec![message()?])),
-        SourceFormat::Email => {
-            monitoring::read(format, body).or_else(|| Some(vec![monitoring::read_text(body)?]))
-        }
-        _ => monitoring::read(format, body),
-    };
-    if let Some(reports) = reports {
-        return Ok(reports.into_iter().map(|report| Update::new(report, true, language)).collect());
+    let update = |message| Update { message, as_text: None };
+    let of_report = |report| update(reported(report, body, language));
+    if matches!(format, SourceFormat::Heartbeat | SourceFormat::Watcher) {
+        return Ok(Vec::new());
     }
-    let report = match format {
-        SourceFormat::Alertmanager | SourceFormat::Slack | SourceFormat::Json => {
-            message().or_else(|| of_text(&body.readable_text()))
+
+    if format == SourceFormat::Json
+        && let Some(reports) = monitoring::read_mapped(mapping, body)
+    {
+        let is_only_text = mapping.key.is_empty()
+            && mapping.status.is_empty()
+            && body.json.is_object()
+            && body.json["alerts"].is_null();
+        let of_text =
+            |report: Report| update(free_text(&report.title, &report.text, body, MessageState::Text));
+        return Ok(reports
+            .into_iter()
+            .map(|report| if is_only_text { of_text(report) } else { of_report(report) })
+            .collect());
+    }
+
+    let Some(reports) = monitoring::read(format, body) else {
+        let message =
+            read_free_text(format, body).ok_or_else(|| Refusal::bad_json("the request contains no text"))?;
+        return Ok(vec![update(message)]);
+    };
+
+    let mut updates: Vec<_> = reports.into_iter().map(of_report).collect();
+    if let [only] = updates.as_mut_slice()
+        && only.message.state == MessageState::Recovery
+        && matches!(format, SourceFormat::Email | SourceFormat::Slack | SourceFormat::Json)
+    {
+        only.as_text = read_free_text(format, body);
+    }
+    Ok(updates)
+}
+
+/// Returns what the URL of a heartbeat says. Scripts add parameters such as `status=ok` or a time, so those that do not have
+/// the format of the source are only a remark in its inbox.
+pub(crate) fn parse_heartbeat(
+    format: SourceFormat,
+    mapping: &Mapping,
+    query: &Body,
+    language: Language,
+) -> Vec<Update> {
+    let mut values = query.json.as_object().into_iter().flat_map(|fields| fields.values());
+    let has_words = values.any(|value| value.as_str().is_some_and(|text| text.contains(char::is_alphabetic)));
+    let unformatted =
+        if format == SourceFormat::Email { MessageState::Text } else { MessageState::UnknownFormat };
+
+    let mut updates = parse_updates(format, mapping, query, language).unwrap_or_default();
+    updates.retain(|update| has_words || update.message.state != unformatted);
+    for update in &mut updates {
+        update.as_text = None;
+        if update.message.state == unformatted {
+            update.message.state = MessageState::Remark;
         }
-        // Its administrator may have changed the wording.
-        _ => monitoring::read_text(body),
-    };
-    Ok(vec![Update::new(
-        report.ok_or_else(|| Refusal::bad_json("the request contains no text"))?,
-        false,
-        language,
-    )])
+    }
+    updates
 }
 
-/// `resolved` can list alternatives. One of PRTG's wordings stands for all of them.
-fn is_resolved(status: &str, resolved: &str) -> bool {
-    let is_prtg = |text: &str| text.contains(':') && text.ends_with(')');
-    status == resolved
-        || resolved.split('|').any(|value| value.trim().eq_ignore_ascii_case(status))
-        || ((is_prtg(resolved) || is_prtg(status))
-            && [status, resolved].map(prtg_state) == [State::Recovery; 2])
+fn reported(
+    Report { key, variant, mut title, mut text, state }: Report,
+    body: &Body,
+    language: Language,
+) -> SourceMessage {
+    if state == State::NoData {
+        title = Texts::of(language).labelled(SourceTexts::of(language).no_data, &title);
+    }
+    if title.chars().count() > TITLE_CHARS_MAX {
+        text = format!("{title}\n{text}");
+    }
+
+    let mut key = short_hash(&key, 2 * PROBLEM_KEY_CHARS);
+    if !variant.is_empty() {
+        key.replace_range(PROBLEM_KEY_CHARS.., &short_hash(&variant, PROBLEM_KEY_CHARS));
+    }
+
+    let state = match state {
+        State::Problem | State::NoData => MessageState::Problem,
+        State::Recovery => MessageState::Recovery,
+        State::Remark => MessageState::Remark,
+    };
+    let sender = line(&body.sender, SENDER_CHARS_MAX);
+    SourceMessage {
+        sender,
+        subject: line(&title, TITLE_CHARS_MAX),
+        text: lines(&text, TEXT_CHARS_MAX),
+        key,
+        state,
+    }
 }
 
-/// A list is several problems, unless the mapping leads into it.
-fn mapped(mapping: &Mapping, body: &Value) -> Option<Vec<Report>> {
-    let report = |body: &Value| {
-        let title = text_at(body, &mapping.title);
-        let key = text_at(body, &mapping.key).or_else(|| title.clone())?;
-        let is_over =
-            text_at(body, &mapping.status).is_some_and(|status| is_resolved(&status, &mapping.resolved));
-        let text = text_at(body, &mapping.text).unwrap_or_default();
-        Some(Report::new(
-            &key,
-            title.as_ref().unwrap_or(&key),
-            &text,
-            if is_over { State::Recovery } else { State::Problem },
-        ))
+fn read_free_text(format: SourceFormat, body: &Body) -> Option<SourceMessage> {
+    let chat = notification_text(&body.json);
+    let is_expected = format == SourceFormat::Email || (format == SourceFormat::Slack && !chat.is_empty());
+    let state = if is_expected { MessageState::Text } else { MessageState::UnknownFormat };
+
+    // Any field may be what tells two problems apart.
+    let whole = if chat.is_empty() { body.readable_text() } else { chat };
+    let (subject, text) = match format {
+        SourceFormat::Alertmanager | SourceFormat::Slack | SourceFormat::Json if !whole.is_empty() => {
+            let (subject, text) = whole.split_once('\n').unwrap_or((&whole, ""));
+            (subject.to_owned(), text.to_owned())
+        }
+        _ => monitoring::read_text(body)?,
     };
-    let list = body.as_array().filter(|list| (1..=REPORTS_MAX).contains(&list.len()));
-    report(body).map(|report| vec![report]).or_else(|| list?.iter().map(report).collect())
+    Some(free_text(&subject, &text, body, state))
+}
+
+/// Its key consists of its sender and its wording.
+fn free_text(subject: &str, text: &str, body: &Body, state: MessageState) -> SourceMessage {
+    let sender = short_hash(&body.sender.to_lowercase(), PROBLEM_KEY_CHARS - TEXT_KEY_PREFIX.len());
+    let wording = checksum(&format!("{subject}\n{text}"));
+
+    SourceMessage {
+        sender: line(&body.sender, SENDER_CHARS_MAX),
+        subject: line(subject, FREE_SUBJECT_CHARS_MAX),
+        text: excerpt(text),
+        key: format!("{TEXT_KEY_PREFIX}{sender}{wording}"),
+        state,
+    }
+}
+
+/// A long report can mention a failure at its end. With the checksum, it no longer fits the rule for the usual report.
+fn excerpt(text: &str) -> String {
+    if text.chars().nth(FREE_TEXT_CHARS_MAX).is_none() {
+        return lines(text, FREE_TEXT_CHARS_MAX);
+    }
+
+    // With a letter in front, it is one word, which no proposal takes for a counter.
+    let mark = format!(" [x{}]", checksum(text));
+    format!("{}{mark}", lines(text, FREE_TEXT_CHARS_MAX - mark.len()))
+}
+
+/// It ignores times and measured values.
+fn checksum(text: &str) -> String {
+    let end = text.char_indices().nth(COMPARED_CHARS_MAX).map_or(text.len(), |(index, _)| index);
+    let (start, rest) = text.split_at(end);
+
+    short_hash(&format!("{}{rest}", without_readings(start)), PROBLEM_KEY_CHARS)
+}
+
+fn line(text: &str, chars_max: usize) -> String {
+    shorten(&text.replace(char::is_control, " "), chars_max)
+}
+
+fn lines(text: &str, chars_max: usize) -> String {
+    shorten(&text.replace(|letter: char| letter.is_control() && letter != '\n', " "), chars_max)
 }

@@ -1,34 +1,30 @@
 //! What a call of a source changes. A repetition writes next to nothing.
 
-use std::collections::HashSet;
+use std::collections::BTreeSet;
 
 use alphorn_alert_tables::{StoredSource, prelude::*};
 use alphorn_alerts::{queries::Queries as _, schedule::DAY_MS, service::Alerts};
 use alphorn_engine::{Engine, ReadError};
 use alphorn_model::{
-    Aggregate, ErrorCode, Fact, Refusal, TimestampMs,
-    alert::Language,
-    fact::SourceFact,
-    feature_level::FOURTH,
-    integration::{RequestOutcome, RequestReading},
+    Aggregate, ErrorCode, Fact, Refusal, alert::Language, fact::SourceFact, position::FACTS_PER_RECORD_MAX,
+    source_inbox::MessageReason,
 };
-use alphorn_payloads::monitoring::State;
+use alphorn_payloads::rules::raises;
 use alphorn_store::Reader;
 
 use super::{
-    SIGNALS_MAX, SILENCE, WINDOW_MS, call_precision_ms,
-    formats::{PROBLEM_KEY_CHARS, Update},
+    SIGNALS_MAX, WINDOW_MS,
+    call::{Arrival, Call},
+    formats::Update,
+    recording, secrets,
+    silence::Expectation,
 };
-use crate::queries::sources::SourceQueries as _;
 
 /// After this many signals within a day, a source is throttled, so that it cannot fill the log.
 const DAILY_SIGNALS_MAX: usize = 2_000;
 
 /// Replaces [`SIGNALS_MAX`] for a source that is throttled.
 const THROTTLED_SIGNALS_MAX: usize = 5;
-
-/// Of requests in a row that change nothing, one is recorded within this time.
-const READING_INTERVAL_MS: TimestampMs = 60_000;
 
 /// The language of a source's alerts.
 pub(crate) async fn language_of(alerts: &Alerts, stored: &StoredSource) -> Result<Language, Refusal> {
@@ -51,15 +47,20 @@ pub(crate) fn authenticate(
 pub(crate) async fn receive(
     engine: &Engine,
     source: StoredSource,
-    updates: Vec<Update>,
+    mut updates: Vec<Update>,
 ) -> Result<(), Refusal> {
+    for message in
+        updates.iter_mut().flat_map(|update| update.as_text.iter_mut().chain([&mut update.message]))
+    {
+        secrets::hide(message, &source.grant);
+    }
+
     // On outdated tables, a new problem could look like a repetition.
     engine.read_barrier().await?;
     let now = engine.now_ms();
     let decision = engine.decide(Aggregate::Source(source.id.clone()), move |reader| {
         let stored = authenticate(reader, &source.id, &source.grant.token_hash)?;
-        let (facts, is_complete) = decide(reader, &stored, &updates, now)?;
-        Ok((facts.into_iter().map(Fact::Source).collect(), is_complete))
+        decide(&Call::new(reader, &stored, now)?, &updates)
     });
     if decision.await? {
         return Ok(());
@@ -68,78 +69,80 @@ pub(crate) async fn receive(
     Err(refusal.with("retry_after_ms", WINDOW_MS))
 }
 
-fn decide(
-    reader: &Reader<'_>,
-    stored: &StoredSource,
-    updates: &[Update],
-    now: TimestampMs,
-) -> Result<(Vec<SourceFact>, bool), ReadError> {
-    let (StoredSource { id, source, .. }, mut facts) = (stored, Vec::new());
-    if reader.last_signal(id, SILENCE, true)?.is_some() {
-        facts.push(SourceFact::SignalResolved(SILENCE.to_owned()));
+/// Returns the facts of a call, and whether they have all its problems.
+fn decide(call: &Call<'_>, updates: &[Update]) -> Result<(Vec<Fact>, bool), ReadError> {
+    let mut arrivals = call.judge(updates)?;
+    let is_complete = limit_signals(call, &mut arrivals)?;
+
+    let mut changes = heartbeat(call)?;
+    changes.extend(routines(call, &arrivals)?);
+    for arrival in &arrivals {
+        changes.extend(arrival.judgement.ended.iter().cloned().map(SourceFact::SignalResolved));
+        if raises(arrival.reason()) {
+            changes.push(SourceFact::SignalReceived(call.signal(arrival)));
+        }
     }
-    if !facts.is_empty() || stored.called_at.is_none_or(|at| now.abs_diff(at) >= call_precision_ms(source)) {
-        facts.push(SourceFact::Called {});
-    }
-    let (mut keys, mut new, mut repeated) = (HashSet::new(), Vec::new(), Vec::new());
-    let mut outcomes = Vec::new();
-    for Update { signal, state, is_recognised } in
-        updates.iter().filter(|update| keys.insert(update.signal.key.clone()))
-    {
-        let outcome = match state {
-            State::Remark => RequestOutcome::Remark,
-            State::Recovery | State::VagueRecovery => {
-                let open = reader.active_signal_keys(id, &signal.key[..PROBLEM_KEY_CHARS])?;
-                if open.is_empty() || (open.len() > 1 && *state == State::VagueRecovery) {
-                    RequestOutcome::UnmatchedRecovery
-                } else {
-                    facts.extend(open.into_iter().map(SourceFact::SignalResolved));
-                    RequestOutcome::Recovery
-                }
-            }
-            State::Problem | State::NoData => match reader.last_signal(id, &signal.key, true)? {
-                Some(last)
-                    if last.alert.is_none() || now < last.time + u64::from(source.repeat_seconds) * 1_000 =>
-                {
-                    RequestOutcome::Repetition
-                }
-                last => {
-                    if last.is_some() { &mut repeated } else { &mut new }.push(signal);
-                    if *is_recognised { RequestOutcome::Problem } else { RequestOutcome::Unreadable }
-                }
-            },
-        };
-        outcomes.push((outcome, signal));
-    }
-    let reading = outcomes.into_iter().rev().min_by_key(|(outcome, _)| *outcome);
-    let reading =
-        reading.map(|(outcome, signal)| RequestReading { at: now, outcome, signal: signal.clone() });
-    let can_record = reader.feature_level()? >= FOURTH;
-    let reading = reading
-        .filter(|reading| can_record && is_news(reading, stored.last_request.as_ref()))
-        .map(SourceFact::RequestRead);
-    // Known problems must not crowd out unknown ones.
-    new.append(&mut repeated);
-    if new.is_empty() {
-        facts.extend(reading);
-        return Ok((facts, true));
-    }
-    let is_throttled = reader.signal_time(id, DAILY_SIGNALS_MAX)?.is_some_and(|at| now.abs_diff(at) < DAY_MS);
-    let limit = if is_throttled { THROTTLED_SIGNALS_MAX } else { SIGNALS_MAX };
-    let recent = reader.recent_signals(id, limit)?;
-    let space = limit - recent.iter().filter(|signal| now.abs_diff(signal.time) < WINDOW_MS).count();
-    let is_complete = new.len() <= space;
-    facts.extend(reading.filter(|_| space > 0));
-    facts.extend(new.into_iter().take(space).cloned().map(SourceFact::SignalReceived));
-    Ok((facts, is_complete))
+
+    let space = FACTS_PER_RECORD_MAX.saturating_sub(changes.len() + 1);
+    let for_people = recording::facts(call, &arrivals)?.into_iter().take(space);
+    Ok((changes.into_iter().map(Fact::Source).chain(for_people).collect(), is_complete))
 }
 
-fn is_news(reading: &RequestReading, last: Option<&RequestReading>) -> bool {
-    last.is_none_or(|last| {
-        let is_same = (reading.outcome, &reading.signal.key) == (last.outcome, &last.signal.key);
-        reading.outcome.min(last.outcome) <= RequestOutcome::Recovery
-            || (!is_same && reading.at.abs_diff(last.at) >= READING_INTERVAL_MS)
-    })
+/// Refuses the problems for which the source has no space left. Returns true if there are none.
+fn limit_signals(call: &Call<'_>, arrivals: &mut [Arrival<'_>]) -> Result<bool, ReadError> {
+    let Call { reader, stored, now, .. } = call;
+    let mut raising: Vec<_> = arrivals.iter_mut().filter(|arrival| raises(arrival.reason())).collect();
+    if raising.is_empty() {
+        return Ok(true);
+    }
+
+    let is_throttled =
+        reader.signal_time(&stored.id, DAILY_SIGNALS_MAX)?.is_some_and(|at| now.abs_diff(at) < DAY_MS);
+    let limit = if is_throttled { THROTTLED_SIGNALS_MAX } else { SIGNALS_MAX };
+    let recent = reader.recent_signals(&stored.id, limit)?;
+    let space = limit - recent.iter().filter(|signal| now.abs_diff(signal.time) < WINDOW_MS).count();
+
+    // Known problems must not crowd out unknown ones.
+    raising.sort_by_key(|arrival| arrival.reason() == MessageReason::Reminder);
+    for arrival in raising.iter_mut().skip(space) {
+        arrival.judgement.verdict.reason = MessageReason::Flood;
+    }
+    Ok(raising.len() <= space)
+}
+
+fn heartbeat(call: &Call<'_>) -> Result<Vec<SourceFact>, ReadError> {
+    let expectation = Expectation::heartbeat(call.stored);
+    let mut facts = Vec::from_iter(end_silence(call, &expectation)?);
+
+    let is_due = call.stored.called_at.is_none_or(|at| call.now.abs_diff(at) >= expectation.precision_ms());
+    if is_due || !facts.is_empty() {
+        facts.push(SourceFact::Called {});
+    }
+    Ok(facts)
+}
+
+fn routines(call: &Call<'_>, arrivals: &[Arrival<'_>]) -> Result<Vec<SourceFact>, ReadError> {
+    let ids: BTreeSet<_> = arrivals.iter().flat_map(|arrival| &arrival.judgement.routines).collect();
+    let mut facts = Vec::new();
+
+    for stored in call.rules.iter().filter(|stored| ids.contains(&stored.id)) {
+        let expectation = Expectation::report(stored);
+        let end = end_silence(call, &expectation)?;
+        let last_signal = call.reader.recent_signals(&call.stored.id, 1)?.pop().map(|signal| signal.position);
+
+        let is_due = stored.rule.expected_seconds.is_some()
+            && call.now.abs_diff(stored.expected_since) >= expectation.precision_ms();
+        if is_due || end.is_some() || last_signal > call.last_routine {
+            facts.extend(end);
+            facts.push(SourceFact::RoutineReceived(stored.id.clone()));
+        }
+    }
+    Ok(facts)
+}
+
+fn end_silence(call: &Call<'_>, expectation: &Expectation) -> Result<Option<SourceFact>, ReadError> {
+    let open = call.reader.last_signal(&call.stored.id, &expectation.key, true)?;
+    Ok(open.map(|stored| SourceFact::SignalResolved(stored.signal.key)))
 }
 
 /// Checks that a token belongs to a source with the format `watcher`.

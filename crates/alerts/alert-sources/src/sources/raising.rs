@@ -24,7 +24,7 @@ use alphorn_model::{
 };
 use alphorn_store::Reader;
 
-use super::{SIGNALS_MAX, SILENCE, WINDOW_MS, call_precision_ms, shorten};
+use super::{HOUR_MS, SIGNALS_MAX, WINDOW_MS, shorten, silence, template};
 use crate::texts::SourceTexts;
 
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -37,7 +37,6 @@ const SUMMARY_PAUSE_MS: TimestampMs = 60_000;
 
 /// With this many alerts within an hour, the pause is [`WINDOW_MS`].
 const HOURLY_ALERTS_MAX: usize = 12;
-const HOUR_MS: TimestampMs = 3_600_000;
 
 /// The text of a template leaves at least this many characters for that of a signal.
 const DETAILS_CHARS_MIN: usize = 200;
@@ -105,45 +104,13 @@ fn next_change(
             return Ok(Some((Aggregate::Alert(id), facts)));
         }
     }
-    if !is_silent(reader, stored, started, now)? {
-        return Ok(None);
-    }
-    let language = template(reader, stored)?.language;
-    let title = Texts::of(language).labelled(SourceTexts::of(language).silent, &stored.source.name);
-    let signal = Signal { key: SILENCE.to_owned(), title, text: String::new() };
+
+    let Some(signal) = silence::next_signal(reader, stored, started, now)? else { return Ok(None) };
     Ok(Some((Aggregate::Source(stored.id.clone()), vec![Fact::Source(SourceFact::SignalReceived(signal))])))
 }
 
 fn action(name: &'static str, stored: &StoredSource, alert: &str) -> AuditAction {
     AuditAction::new(Actor::script(), name).on_target(alert).with("source", stored.id.as_str())
-}
-
-/// Templates cannot be deleted while a source uses them.
-fn template(reader: &Reader<'_>, stored: &StoredSource) -> Result<Plan, ReadError> {
-    Ok(reader
-        .alert_template(&stored.source.template)?
-        .ok_or_else(|| Refusal::not_found("template not found"))?)
-}
-
-/// Returns true if a heartbeat is missing, and that was not reported recently.
-fn is_silent(
-    reader: &Reader<'_>,
-    stored: &StoredSource,
-    started: TimestampMs,
-    now: TimestampMs,
-) -> Result<bool, ReadError> {
-    let Some(seconds) = stored.source.heartbeat_seconds else { return Ok(false) };
-    let timeout_ms = u64::from(seconds) * 1_000 + call_precision_ms(&stored.source);
-    if now < (stored.expected_since + timeout_ms).max(started + timeout_ms.min(WINDOW_MS)) {
-        return Ok(false);
-    }
-    let repeat_ms = u64::from(stored.source.repeat_seconds) * 1_000;
-    let reports =
-        [reader.last_signal(&stored.id, SILENCE, true)?, reader.last_signal(&stored.id, SILENCE, false)?];
-    Ok(!reports.into_iter().flatten().any(|report| {
-        let is_waiting = report.is_active && report.alert.is_none();
-        is_waiting || (report.time > stored.expected_since && now < report.time + repeat_ms)
-    }))
 }
 
 /// Returns the signals for the next alert of a source, if it can be raised now.
@@ -206,7 +173,8 @@ fn raise(
 fn worded(plan: Plan, first: &Signal, others: &[StoredSignal]) -> Plan {
     let fill = |pattern: &str| {
         fill_blanks(pattern, |_| {
-            Some(if first.title.is_empty() { "?" } else { first.title.as_str() }.to_owned())
+            Some(if first.title.is_empty() { "?" } else { first.title.as_str() })
+                .map(|title| shorten(title, TITLE_CHARS_MAX))
         })
     };
     let mut title = fill(&plan.title);
@@ -218,7 +186,11 @@ fn worded(plan: Plan, first: &Signal, others: &[StoredSignal]) -> Plan {
     let details = if !others.is_empty() {
         let signals = [first].into_iter().chain(others.iter().map(|other| &other.signal));
         let line = |signal: &Signal| {
-            format!("- {} {}", signal.title, shorten(signal.text.lines().next().unwrap_or_default(), 40))
+            format!(
+                "- {} {}",
+                shorten(&signal.title, TITLE_CHARS_MAX),
+                shorten(signal.text.lines().next().unwrap_or_default(), 40)
+            )
         };
         signals.map(line).collect::<Vec<_>>().join("\n")
     } else if short_title.contains(&first.title) {

@@ -24,7 +24,12 @@ use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{SIGNALS_MAX, call_precision_ms};
+use super::{
+    SIGNALS_MAX,
+    secrets::{MAILBOX_CHARS, TOKEN_CHARS},
+    silence::Expectation,
+};
+use crate::queries::inbox::InboxQueries as _;
 
 const SOURCES_MAX: usize = 200;
 const INTERVAL_SECONDS_MAX: u32 = 32 * 24 * 3_600;
@@ -53,7 +58,11 @@ fn check(source: &Source) -> Result<(), Refusal> {
 }
 
 /// Returns the highest severity that a person can grant. A token sends, so only those who can send its template have one.
-fn authorise(reader: &Reader<'_>, access: &Access, source: &Source) -> Result<Severity, ReadError> {
+pub(super) fn authorise(
+    reader: &Reader<'_>,
+    access: &Access,
+    source: &Source,
+) -> Result<Severity, ReadError> {
     let severity =
         reader.alert_template(&source.template)?.map_or(Severity::Information, |plan| plan.severity);
     require(access.can_edit_source(source, severity))?;
@@ -81,9 +90,9 @@ pub async fn save(
 ) -> Result<SourceToken, Refusal> {
     check_id(&id)?;
     check(&source)?;
-    let token = secret::alphanumeric(principal.engine.entropy(), 40);
-    // Devices change the case of addresses, and limit their length.
-    let mailbox = secret::alphanumeric(principal.engine.entropy(), 20).to_ascii_lowercase();
+    let token = secret::alphanumeric(principal.engine.entropy(), TOKEN_CHARS);
+    // Devices change the case of addresses.
+    let mailbox = secret::alphanumeric(principal.engine.entropy(), MAILBOX_CHARS).to_ascii_lowercase();
     let decision = principal.decide(Aggregate::Source(id.clone()), move |reader, context| {
         let severity_max = authorise(reader, &context.access, &source)?;
         if reader.alert_template(&source.template)?.is_none() {
@@ -144,7 +153,7 @@ struct SourceStatus {
     saved_by: Person,
     /// Its last call, up to five minutes too early, in milliseconds since the Unix epoch.
     called_at: Option<TimestampMs>,
-    /// Whether its heartbeat is missing.
+    /// Whether its heartbeat or an expected report is missing.
     silent: bool,
     /// Its last refused requests, newest first.
     refused: Vec<RefusedRequest>,
@@ -169,16 +178,14 @@ pub async fn list(principal: &Principal) -> Result<SourceList, Refusal> {
         require(context.access.can_see_setup())?;
         let mut sources = Vec::new();
         for stored in reader.alert_sources()? {
-            let silent_ms =
-                context.now.saturating_sub(stored.expected_since + call_precision_ms(&stored.source));
+            let overdue = reader.overdue_rules(&stored.id, context.now)?;
+            let mut expectations =
+                overdue.iter().map(Expectation::report).chain([Expectation::heartbeat(&stored)]);
             let can_edit = authorise(reader, &context.access, &stored.source).is_ok();
             sources.push(SourceStatus {
                 saved_by: Person::find(reader, &stored.grant.by)?,
                 called_at: stored.called_at,
-                silent: stored
-                    .source
-                    .heartbeat_seconds
-                    .is_some_and(|seconds| silent_ms / 1_000 >= u64::from(seconds)),
+                silent: expectations.any(|expectation| expectation.is_missing(context.now)),
                 can_edit,
                 last_request: stored.last_request.filter(|_| can_edit || context.access.can_see_all_alerts()),
                 refused: stored.refused,

@@ -55,6 +55,12 @@ impl Alert<'_> {
             || ["NoData", "Error"].contains(&string(self.0, "/annotations/grafana_state_reason"))
     }
 
+    /// Why Grafana has resolved it without a good measurement, such as `MissingSeries` or `Paused`.
+    pub(crate) fn unmeasured_end(self) -> Option<String> {
+        let is_about_data = string(self.0, "/labels/alertname").starts_with("Datasource");
+        text_at(self.0, "/annotations/grafana_state_reason").filter(|_| self.is_resolved() && !is_about_data)
+    }
+
     /// Where it happened, the measured values, the other labels, the description, and a link.
     pub(crate) fn details(self) -> String {
         const OMITTED: [&str; 5] = ["alertname", "rulename", "datasource_uid", "ref_id", "grafana_folder"];

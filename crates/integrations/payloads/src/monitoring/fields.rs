@@ -27,12 +27,20 @@ fn joined(body: &Value, fields: &[&[&str]], separator: &str) -> String {
     fields.iter().filter_map(|names| field(body, names)).collect::<Vec<_>>().join(separator)
 }
 
+/// Forms and URLs have only texts, so systems put JSON into their fields, or all of it into the field `data`.
+pub(super) fn unpack(body: &Value) -> Value {
+    let parse =
+        |value: &Value| value.as_str().filter(|text| text.starts_with('{')).and_then(relaxed_json::parse);
+    let fields = body.as_object().into_iter().flatten();
+    let fields = fields.map(|(name, value)| (name.clone(), parse(value).unwrap_or_else(|| value.clone())));
+
+    parse(&body["data"]).unwrap_or_else(|| fields.collect())
+}
+
 pub(super) fn read(format: SourceFormat, body: &Value) -> Option<Report> {
     match format {
         SourceFormat::Grafana | SourceFormat::Alertmanager => legacy_grafana(body),
-        SourceFormat::UptimeKuma => {
-            uptime_kuma(body["data"].as_str().and_then(relaxed_json::parse).as_ref().unwrap_or(body))
-        }
+        SourceFormat::UptimeKuma => uptime_kuma(&unpack(body)),
         SourceFormat::Prtg => prtg(body),
         SourceFormat::Zabbix => zabbix(body),
         SourceFormat::Checkmk | SourceFormat::Icinga | SourceFormat::Nagios => nagios(body),
@@ -61,7 +69,7 @@ fn legacy_grafana(body: &Value) -> Option<Report> {
 fn uptime_kuma(body: &Value) -> Option<Report> {
     let Some(status) = body["heartbeat"]["status"].as_u64() else {
         // A test, or a certificate that expires.
-        let text = body.get("heartbeat").and(body["msg"].as_str())?;
+        let text = body.get("heartbeat").filter(|heartbeat| heartbeat.is_null()).and(body["msg"].as_str())?;
         return Some(Report::new(
             text,
             text,

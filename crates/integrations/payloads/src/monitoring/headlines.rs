@@ -11,10 +11,10 @@ pub(super) fn read(format: SourceFormat, message: &Message) -> Option<Report> {
         .or_else(|| checkmk(message))
         .or_else(|| uptime_kuma(message, format == SourceFormat::UptimeKuma))
         .or_else(|| prtg(message, format == SourceFormat::Prtg))
-        .or_else(|| zabbix(message, format == SourceFormat::Zabbix))
+        .or_else(|| zabbix(message, format))
 }
 
-fn zabbix(message: &Message, is_named: bool) -> Option<Report> {
+fn zabbix(message: &Message, format: SourceFormat) -> Option<Report> {
     static HEADLINE: Pattern = Pattern::new(
         r#"(?i)^\W*(Service ".*" )?(?<word>problem|resolved|ok|updated problem|update)( in [^:]*)?[:\]] ?(?<name>.*)|^Changed ".*" service status"#,
     );
@@ -23,7 +23,10 @@ fn zabbix(message: &Message, is_named: bool) -> Option<Report> {
     let found = HEADLINE.find(headline)?;
     let event = message.lines.iter().take(40).chain([&message.link]).find_map(|line| EVENT.find(line));
     let (word, name) = (group(&found, "word").to_lowercase(), group(&found, "name"));
-    if !is_named && event.is_none() && word != "updated problem" && (host.is_none() || word == "update") {
+
+    // The e-mails of Zabbix have the id of their event, and those of any device can have a host.
+    let is_card = format != SourceFormat::Email && host.is_some() && word != "update";
+    if format != SourceFormat::Zabbix && event.is_none() && word != "updated problem" && !is_card {
         return None;
     }
     let state = match word.as_str() {
@@ -35,7 +38,8 @@ fn zabbix(message: &Message, is_named: bool) -> Option<Report> {
         event.map_or_else(|| format!("{host:?} {name}"), |event| format!("event {}", group(&event, "id")));
     let host = host.and_then(|host| host.split(" [").next()).filter(|host| !name.contains(host));
     let title = host.map_or_else(|| headline.to_owned(), |host| format!("{headline} ({host})"));
-    Some(Report::new(&key, &title, &message.details(&title), state))
+    let severity = message.field("Severity").unwrap_or_default();
+    Some(Report::new(&key, &title, &message.details(&title), state).with_variant(severity))
 }
 
 fn uptime_kuma(message: &Message, is_named: bool) -> Option<Report> {
@@ -64,8 +68,7 @@ fn present_status(status: &str) -> String {
 }
 
 /// Returns what a status of PRTG means, in English, German or French.
-#[must_use]
-pub fn prtg_state(status: &str) -> State {
+pub(super) fn prtg_state(status: &str) -> State {
     let present = present_status(status);
     let has = |words: &[&str]| words.iter().any(|word| present.contains(word));
     match present.as_str() {
@@ -80,9 +83,7 @@ pub fn prtg_state(status: &str) -> State {
 pub(super) fn prtg_report(key: &str, name: &str, status: &str, text: &str) -> Report {
     let report =
         Report::new(&format!("sensor {key}"), &format!("{name}: {status}"), text, prtg_state(status));
-    // "Down ended (now: Warning)" is no news for those who were alerted.
-    let former = status.split(' ').next().filter(|word| ["Down", "Fehler"].contains(word));
-    report.with_variant(former.unwrap_or(present_status(status).split(' ').next().unwrap_or_default()))
+    report.with_variant(present_status(status).trim_end_matches(" escalation"))
 }
 
 fn prtg(message: &Message, is_named: bool) -> Option<Report> {

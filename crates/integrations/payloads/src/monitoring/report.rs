@@ -12,8 +12,6 @@ pub enum State {
     NoData,
     /// It is over, in all its variants.
     Recovery,
-    /// Something is over. If several variants are open, they may be different problems.
-    VagueRecovery,
     /// Somebody has acknowledged it, or made another remark.
     Remark,
 }
@@ -25,7 +23,7 @@ pub struct Report {
     pub key: String,
     /// What makes a further notification more than a repetition, such as a higher severity.
     pub variant: String,
-    /// What happened.
+    /// What happened. It is empty in a recovery that only says that nothing was left out.
     pub title: String,
     /// Details.
     pub text: String,

@@ -52,30 +52,8 @@ fn each_form_of_each_system_pairs_a_recovery_with_its_problem() {
 }
 
 #[test]
-fn only_a_clear_recovery_of_a_device_raises_no_alert() {
-    let report = |subject| read_text(&mail(subject, "")).unwrap();
-    for (problem, recovery) in [
-        ("ALARM: Fridge 3 9.5 °C", "OK: Fridge 3 5,0 °C"),
-        ("UPS 1: On battery", "UPS 1: On battery - cleared"),
-        ("Störung Lüftung OP 2", "Störung Lüftung OP 2 behoben"),
-        ("Server not reachable", "[Resolved] Server not reachable"),
-    ] {
-        assert_eq!(
-            (report(problem).key, report(recovery).state),
-            (report(recovery).key, State::VagueRecovery)
-        );
-    }
-    for subject in [
-        "Battery not OK",
-        "Fault could not be cleared",
-        "Mains failed, battery OK",
-        "OK -> ALARM",
-        "Recovery room: fire",
-        "All OK?",
-    ] {
-        assert_eq!(report(subject).state, State::Problem, "{subject}");
-    }
-    assert_ne!(report("Alarm: Fridge 3").key, report("Alarm: Fridge 4").key);
+fn a_wording_that_anybody_could_use_names_no_system() {
+    assert!(read(SourceFormat::Email, &mail("OK: Fridge 3", "Host: ward")).is_none());
     assert!(read(SourceFormat::Slack, &mail("Update: the fire is spreading", "")).is_none());
 }
 
@@ -86,7 +64,32 @@ fn mails_are_read_in_any_encoding() {
         b"Subject: =?iso-8859-1?q?K=FChlschrank?=\r\nContent-Type: text/html\r\n\r\n<style>p{}</style><br class=a><tr><td>Wert:</td><td>9 &deg;C</td></tr>",
         b"Subject: K\xfchlschrank\r\nContent-Type: text/plain; charset=latin1\r\n\r\nWert: 9 \xb0C",
     ] {
-        let report = read_text(&Body::of_mail(mail)).unwrap();
-        assert_eq!((&*report.title, &*report.text), ("Kühlschrank", "Wert: 9 °C"));
+        let (subject, text) = read_text(&Body::of_mail(mail)).unwrap();
+        assert_eq!((&*subject, &*text), ("Kühlschrank", "Wert: 9 °C"));
+    }
+}
+
+#[test]
+fn each_instance_in_an_html_mail_of_grafana_is_a_problem() {
+    let reports = |subject: &str, status: &str, buttons: &str| {
+        let html = format!(
+            "<h3>🔥 1 {} instances</h3><p>{status}</p><div>Summary</div><div>Too warm</div><div>Labels</div><table>\
+             <tr><td>alertname</td><td>Warm</td></tr><tr>\n<td>\n<strong>instance</strong>\n</td>\n<td>fridge 1</td></tr></table>{buttons}\
+             <div>Observed <b>{status}</b> before this notification was delivered</div>",
+            status.to_lowercase()
+        );
+        read(
+            SourceFormat::Grafana,
+            &mail(&format!("{subject}\r\nContent-Type: text/html; charset=utf-8"), &html),
+        )
+        .unwrap()
+    };
+    let firing = reports("[FIRING:2] Warm", "Firing", "<p>Silence</p>");
+    let resolved = reports("[RESOLVED] Warm", "Resolved", "");
+
+    assert_eq!((&*firing[0].title, &*firing[0].text), ("Too warm", "fridge 1"));
+    assert_eq!(firing.len(), 2, "the instance that is not listed is a problem too");
+    for (problem, end) in firing.iter().zip(&resolved) {
+        assert_eq!((&problem.key, problem.state, end.state), (&end.key, State::Problem, State::Recovery));
     }
 }
