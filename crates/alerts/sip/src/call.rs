@@ -1,51 +1,50 @@
 //! A call as its owner sees it. A task of its own keeps the speech flowing, whatever the owner is waiting for.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{Arc, OnceLock},
+    time::Duration,
+};
 
 use bytes::Bytes;
 use parking_lot::Mutex;
 use tokio::sync::{mpsc, watch};
 
-use crate::{account::SipError, recorder::Recorder};
+use crate::{
+    audio::CallAudio,
+    dialog::SavedDialog,
+    keypad::KeyRefused,
+    owner::{CallEvent, Owner},
+    recorder::Recorder,
+    stream::StreamHandle,
+};
 
 const EVENTS_MAX: usize = 64;
-/// Places that the other side cannot fill with keys or ringing.
-const EVENTS_RESERVED: usize = 16;
-
-/// What happens in a call.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum CallEvent {
-    /// The phone rings.
-    Ringing,
-    /// The network plays something: a ringing tone, or an announcement.
-    Progress,
-    /// Somebody or something has picked up.
-    PickedUp,
-    /// A key was pressed.
-    Key(u8),
-    /// The speech with this number has been sent to its end.
-    Played(u32),
-    /// The speaker has finished, or the time for the recording is over.
-    RecordingEnded,
-    /// The other side has hung up.
-    HungUp,
-    /// The call was refused or is broken.
-    Failed(SipError),
-}
 
 /// A call. Dropping it hangs up.
 pub struct Call {
     events: mpsc::Receiver<CallEvent>,
     speech: watch::Sender<(u32, Bytes)>,
     recorder: Arc<Mutex<Option<Recorder>>>,
+    pub(crate) stream: StreamHandle,
+    dialog: Arc<OnceLock<SavedDialog>>,
 }
 
 impl Call {
     pub(crate) fn new() -> (Self, Owner) {
         let (sender, events) = mpsc::channel(EVENTS_MAX);
-        let call = Self { events, speech: watch::Sender::default(), recorder: Arc::default() };
-        let owner =
-            Owner { events: sender, speech: call.speech.subscribe(), recorder: Arc::clone(&call.recorder) };
+        let call = Self {
+            events,
+            speech: watch::Sender::default(),
+            recorder: Arc::default(),
+            stream: StreamHandle::default(),
+            dialog: Arc::default(),
+        };
+        let owner = Owner {
+            events: sender,
+            speech: call.speech.subscribe(),
+            recorder: Arc::clone(&call.recorder),
+            dialog: Arc::clone(&call.dialog),
+        };
         (call, owner)
     }
 
@@ -69,6 +68,23 @@ impl Call {
         self.speech.borrow().0
     }
 
+    /// Returns the live sound, one at a time. It is lowered while something [plays](Self::play).
+    #[must_use]
+    pub fn open_audio(&self) -> CallAudio {
+        CallAudio(self.stream.clone())
+    }
+
+    /// Returns its dialog, once it is picked up.
+    #[must_use]
+    pub fn dialog(&self) -> Option<&SavedDialog> {
+        self.dialog.get()
+    }
+
+    /// Presses a key after the earlier ones. `*` is 10, and `#` is 11.
+    pub fn send_key(&self, key: u8) -> Result<(), KeyRefused> {
+        self.stream.get().ok_or(KeyRefused::NotConnected)?.lock().keypad.press(key)
+    }
+
     /// Starts an empty recording of the other side, of two minutes at most. [`CallEvent::RecordingEnded`] follows.
     pub fn start_recording(&self, time_max: Duration) {
         *self.recorder.lock() = Some(Recorder::new(time_max));
@@ -78,30 +94,5 @@ impl Call {
     #[must_use]
     pub fn take_recording(&self) -> Vec<u8> {
         self.recorder.lock().take().map(Recorder::into_speech).unwrap_or_default()
-    }
-}
-
-/// The owner of a [`Call`], as the call's task sees it.
-#[derive(Clone)]
-pub(crate) struct Owner {
-    events: mpsc::Sender<CallEvent>,
-    pub(crate) speech: watch::Receiver<(u32, Bytes)>,
-    pub(crate) recorder: Arc<Mutex<Option<Recorder>>>,
-}
-
-impl Owner {
-    pub(crate) fn report(&self, event: CallEvent) {
-        let can_flood = matches!(event, CallEvent::Key(_) | CallEvent::Ringing | CallEvent::Progress);
-        if !can_flood || self.events.capacity() > EVENTS_RESERVED {
-            let _nobody_listens = self.events.try_send(event);
-        }
-    }
-
-    pub(crate) fn has_left(&self) -> bool {
-        self.events.is_closed()
-    }
-
-    pub(crate) async fn left(&self) {
-        self.events.closed().await;
     }
 }

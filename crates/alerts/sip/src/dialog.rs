@@ -5,6 +5,8 @@ use std::sync::{
     atomic::{AtomicU32, Ordering},
 };
 
+use serde::{Deserialize, Serialize};
+
 use crate::{
     account::SipTransport,
     agent::Agent,
@@ -16,6 +18,19 @@ use crate::{
 };
 
 const HOPS_MAX: u8 = 70;
+
+/// Higher than the number of any request that a call has sent.
+const SEQUENCE_AFTER_RESTORE: u32 = 1_000_000;
+
+/// What another process needs to end a call.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct SavedDialog {
+    call_id: String,
+    from: String,
+    to: String,
+    target: String,
+    routes: Vec<String>,
+}
 
 #[derive(Clone)]
 pub(crate) struct Dialog {
@@ -59,6 +74,17 @@ impl Dialog {
             routes: request.list("Record-Route").map(str::to_owned).collect(),
             ..Self::with_system(agent, link)
         }
+    }
+
+    pub(crate) fn save(&self) -> SavedDialog {
+        let Self { call_id, from, to, target, routes, .. } = self.clone();
+        SavedDialog { call_id, from, to, target, routes }
+    }
+
+    pub(crate) fn restore(agent: &Arc<Agent>, link: &Arc<Link>, saved: SavedDialog) -> Self {
+        let SavedDialog { call_id, from, to, target, routes } = saved;
+        let sequence = Arc::new(SEQUENCE_AFTER_RESTORE.into());
+        Self { call_id, from, to, target, routes, sequence, ..Self::with_system(agent, link) }
     }
 
     /// Returns the dialog with the phone that has sent this response to an `INVITE`.

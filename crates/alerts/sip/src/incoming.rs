@@ -82,7 +82,7 @@ impl IncomingCall {
         Box::pin(async move {
             let (call, owner) = Call::new();
             let dialog = Dialog::answering(&self.invite.agent, &self.link, &self.invite.request);
-            let opened = Session::open(dialog, owner, Packetizer::new(entropy)).await;
+            let opened = Session::open(dialog, owner, call.stream.clone(), Packetizer::new(entropy)).await;
             let mut session = opened.inspect_err(|_| self.invite.refuse(486))?;
             if !self.invite.claim() {
                 return Err(SipError::Status(487));

@@ -1,4 +1,4 @@
-//! The speech and the keys of one call.
+//! Opens the port of a call's stream, and connects it with the other side.
 
 use std::{
     io,
@@ -8,47 +8,31 @@ use std::{
     time::Duration,
 };
 
-use bytes::Bytes;
+use parking_lot::Mutex;
 use tokio::{
     net::UdpSocket,
-    time::{Instant, Interval, timeout},
+    time::{Interval, timeout},
 };
 
 use crate::{
-    account::SipError,
     agent::Agent,
-    call::{CallEvent, Owner},
     dialog::Dialog,
-    recorder::Recorder,
-    rtp::{KeyReader, PACKET_SAMPLES, Packet, Packetizer},
-    sdp::{KEYS, RemoteAudio},
+    owner::Owner,
+    rtp::{PACKET_SAMPLES, Packetizer},
+    sdp::RemoteAudio,
+    stream::{Stream, Trouble},
 };
 
-/// Some phones report a key both in the stream and with a request.
-const ECHO_TIME: Duration = Duration::from_millis(500);
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
-const PACKET_BYTES_MAX: usize = 2_048;
 const ODD_PORTS_MAX: usize = 32;
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum KeySource {
-    Stream,
-    Request,
-}
+/// How often the task looks at a stream that a conference drives.
+const LIVE_CHECK_INTERVAL: Duration = Duration::from_millis(200);
 
 pub(crate) struct Media {
     agent: Arc<Agent>,
-    owner: Owner,
-    socket: UdpSocket,
     pub(crate) local: SocketAddr,
     system: IpAddr,
-    pub(crate) remote: Option<RemoteAudio>,
-    packets: Packetizer,
-    /// The number of the speech, and what is left of it.
-    speech: (u32, Bytes),
-    keys: KeyReader,
-    last_key: Option<(u8, KeySource, Instant)>,
-    buffer: Vec<u8>,
+    pub(crate) stream: Arc<Mutex<Stream>>,
 }
 
 impl Media {
@@ -59,25 +43,15 @@ impl Media {
             Some(ports) => bind_within(ip, ports, agent.media_turn.fetch_add(1, Ordering::Relaxed)).await?,
             None => bind_even(ip).await?,
         };
-        socket.writable().await?;
 
-        Ok(Self {
-            agent,
-            owner,
-            local: socket.local_addr()?,
-            socket,
-            system: dialog.flow.remote.ip(),
-            remote: None,
-            packets,
-            speech: (0, Bytes::new()),
-            keys: KeyReader::default(),
-            last_key: None,
-            buffer: vec![0; PACKET_BYTES_MAX],
-        })
+        let local = socket.local_addr()?;
+        let system = dialog.flow.remote.ip();
+        let stream = Stream::new(owner, socket.into_std()?, system, packets);
+        Ok(Self { agent, local, system, stream: Arc::new(Mutex::new(stream)) })
     }
 
     /// Follows a description. A name that is unknown here is most likely the system's own.
-    pub(crate) async fn connect(&mut self, mut audio: RemoteAudio) {
+    pub(crate) async fn connect(&self, mut audio: RemoteAudio) {
         if let Some(host) = &audio.host {
             let found = timeout(LOOKUP_TIMEOUT, self.agent.egress.resolve(host, audio.address.port())).await;
             let ips = found.into_iter().flatten().flatten().map(|address| address.ip());
@@ -85,69 +59,23 @@ impl Media {
                 ips.filter(|ip| ip.is_ipv4() == self.local.is_ipv4()).min_by_key(|ip| *ip != self.system);
             audio.address.set_ip(best.unwrap_or(self.system));
         }
-        self.remote = Some(audio);
+        self.stream.lock().remote = Some(audio);
     }
 
-    /// Sends and receives until that fails. Cancel safe.
-    pub(crate) async fn run(&mut self, clock: &mut Interval) -> SipError {
+    /// Drives the stream whenever no conference does, until there is trouble. Cancel safe.
+    pub(crate) async fn run(&self, clock: &mut Interval) -> Trouble {
         loop {
-            tokio::select! {
-                biased;
-                Ok(()) = self.owner.speech.changed() => self.speech = self.owner.speech.borrow_and_update().clone(),
-                _ = clock.tick() => {
-                    if let Err(error) = self.send() && error.kind() != io::ErrorKind::WouldBlock {
-                        return SipError::connection(format!("cannot send speech: {error}"));
-                    }
-                    if self.owner.recorder.lock().as_mut().is_some_and(Recorder::end_if_due) {
-                        self.owner.report(CallEvent::RecordingEnded);
-                    }
-                }
-                Ok((length, from)) = self.socket.recv_from(&mut self.buffer) => self.receive(length, from.ip()),
+            clock.tick().await;
+            let mut stream = self.stream.lock();
+            if stream.live.is_some() {
+                clock.reset_after(LIVE_CHECK_INTERVAL);
+            } else {
+                stream.advance([0; PACKET_SAMPLES]);
             }
-        }
-    }
 
-    fn send(&mut self) -> io::Result<()> {
-        // On hold, the speech waits.
-        let Some(audio) = self.remote.as_ref().filter(|audio| audio.listens) else {
-            self.packets.skip();
-            return Ok(());
-        };
-
-        let (number, samples) = &mut self.speech;
-        let part = samples.split_to(samples.len().min(size_of::<i16>() * PACKET_SAMPLES));
-        let sent = self.socket.try_send_to(&self.packets.packet(audio.codec, &part), audio.address);
-        if samples.is_empty() && !part.is_empty() {
-            self.owner.report(CallEvent::Played(*number));
-        }
-        sent.map(drop)
-    }
-
-    fn receive(&mut self, length: usize, from: IpAddr) {
-        let Some(audio) =
-            self.remote.as_ref().filter(|audio| [audio.address.ip(), self.system].contains(&from))
-        else {
-            return;
-        };
-
-        let bytes = &self.buffer[..length];
-        if let Some(key) = self.keys.read(bytes, [KEYS, audio.keys.unwrap_or(KEYS)]) {
-            self.report_key(key, KeySource::Stream);
-        } else if let Some(recorder) = self.owner.recorder.lock().as_mut()
-            && let Some(packet) = Packet::parse(bytes)
-        {
-            recorder.add(&packet);
-        }
-    }
-
-    /// The same key from the same source was pressed again, as in a PIN.
-    pub(crate) fn report_key(&mut self, key: u8, source: KeySource) {
-        let is_echo = self
-            .last_key
-            .is_some_and(|(last, from, at)| last == key && from != source && at.elapsed() <= ECHO_TIME);
-        if !is_echo {
-            self.last_key = Some((key, source, Instant::now()));
-            self.owner.report(CallEvent::Key(key));
+            if let Some(trouble) = stream.trouble.take() {
+                return trouble;
+            }
         }
     }
 }

@@ -14,15 +14,17 @@ use tokio::time::{Instant, sleep_until, timeout_at};
 
 use crate::{
     account::SipError,
-    call::{Call, CallEvent, Owner},
+    call::Call,
     dialog::Dialog,
     digest::Authenticator,
     message::{ALLOWED_METHODS, Message},
+    owner::{CallEvent, Owner},
     registration::{Purpose, Registration},
     router::Received,
     rtp::Packetizer,
     sdp::RemoteAudio,
     session::Session,
+    stream::StreamHandle,
     syntax::{bare, quote},
     timers::{RESPONSE_TIMEOUT, TRANSACTION_TIME},
     transaction::Transaction,
@@ -67,6 +69,7 @@ pub(crate) async fn dial(
     let invitation = Invitation {
         registration: Arc::clone(registration),
         owner,
+        handle: call.stream.clone(),
         call_id: secret::alphanumeric(entropy, CALL_ID_LENGTH),
         target: format!(
             "sip:{}@{}",
@@ -90,6 +93,7 @@ pub(crate) async fn dial(
 struct Invitation {
     registration: Arc<Registration>,
     owner: Owner,
+    handle: StreamHandle,
     call_id: String,
     target: String,
     display: String,
@@ -105,7 +109,7 @@ impl Invitation {
         dialog.from = format!("{} {}", quote(&self.display), dialog.from);
         dialog.to = format!("<{}>", self.target);
         dialog.target.clone_from(&self.target);
-        Session::open(dialog, self.owner.clone(), self.packets.clone()).await
+        Session::open(dialog, self.owner.clone(), self.handle.clone(), self.packets.clone()).await
     }
 
     async fn run(&self, session: Session) -> Result<(), SipError> {
@@ -155,6 +159,7 @@ impl Invitation {
                     let tag = response.tag("To");
                     tokio::spawn(Box::pin(wind_up(transaction, Some(tag.to_owned()))));
                     session.dialog = session.dialog.established_by(&response);
+                    session.follow_timer(&response);
                     tokio::spawn(Box::pin(talk(session, forks.audio_of(&response))));
                     break;
                 }

@@ -3,17 +3,34 @@
 use std::time::Duration;
 
 use alphorn_model::Entropy;
-use audio_codec_algorithms::{encode_alaw, encode_ulaw};
+use audio_codec_algorithms::{decode_alaw, decode_ulaw, encode_alaw, encode_ulaw};
 
-use crate::sdp::PCMA;
+use crate::sdp::{PCMA, PCMU};
 
-pub(crate) const PACKET_TIME: Duration = Duration::from_millis(20);
-pub(crate) const PACKET_SAMPLES: usize = 160;
+/// The samples of one second.
+pub const SAMPLE_RATE: u32 = 8_000;
+/// The time between two packets of this side.
+pub const PACKET_TIME: Duration = Duration::from_millis(20);
+/// The samples in such a packet.
+pub const PACKET_SAMPLES: usize = 160;
 const HEADER_BYTES: usize = 12;
 
 /// Asterisk relays the first packets under numbers of its own, from the lower half, before it connects both sides directly. Some
 /// phones then drop every packet with a lower number as late, although the source has changed.
 const SEQUENCE_START: u16 = 0x8000;
+
+/// The sound of one packet of this side.
+pub type Frame = [i16; PACKET_SAMPLES];
+
+/// The sound of a packet that has arrived. Packets can have any length, be lost, and overtake each other.
+pub struct Speech {
+    /// Timestamps of different sources are unrelated.
+    pub source: u32,
+    /// The number of the first sample.
+    pub timestamp: u32,
+    /// The sound.
+    pub samples: Vec<i16>,
+}
 
 /// Writes the packets of one stream.
 #[derive(Clone)]
@@ -36,22 +53,24 @@ impl Packetizer {
         (self.timestamp, self.is_first) = (self.timestamp.wrapping_add(PACKET_SAMPLES as u32), true);
     }
 
-    /// `samples` have 16 bits each. Missing ones are silence.
-    pub(crate) fn packet(&mut self, codec: u8, samples: &[u8]) -> Vec<u8> {
-        let (encode, marker) =
-            (if codec == PCMA { encode_alaw } else { encode_ulaw }, u8::from(self.is_first) << 7);
+    pub(crate) fn speech(&mut self, codec: u8, frame: &Frame) -> Vec<u8> {
+        let encode = if codec == PCMA { encode_alaw } else { encode_ulaw };
+        self.packet(codec, self.is_first, 0, &frame.map(encode))
+    }
+
+    /// All packets of an event have the timestamp of the first, which was `age` packets ago.
+    pub(crate) fn event(&mut self, kind: u8, age: usize, payload: [u8; 4]) -> Vec<u8> {
+        self.packet(kind, age == 0, age, &payload)
+    }
+
+    fn packet(&mut self, kind: u8, has_marker: bool, age: usize, payload: &[u8]) -> Vec<u8> {
         self.skip();
-        (self.sequence, self.is_first) = (self.sequence.wrapping_add(1), false);
-        let mut packet = [
-            &[0x80, marker | codec][..],
-            &self.sequence.to_be_bytes(),
-            &self.timestamp.to_be_bytes(),
-            &self.source,
-        ]
-        .concat();
-        packet.extend(samples.as_chunks().0.iter().map(|sample| encode(i16::from_le_bytes(*sample))));
-        packet.resize(HEADER_BYTES + PACKET_SAMPLES, encode(0));
-        packet
+        self.sequence = self.sequence.wrapping_add(1);
+        self.is_first = false;
+
+        let start = [0x80, (u8::from(has_marker) << 7) | kind];
+        let timestamp = self.timestamp.wrapping_sub((age * PACKET_SAMPLES) as u32);
+        [&start[..], &self.sequence.to_be_bytes(), &timestamp.to_be_bytes(), &self.source, payload].concat()
     }
 }
 
@@ -82,6 +101,16 @@ impl<'a> Packet<'a> {
             payload = &payload[..payload.len().checked_sub(usize::from(*payload.last()?))?];
         }
         (flags >> 6 == 2).then_some(Self { kind: kind & 0x7f, timestamp, source, payload })
+    }
+
+    pub(crate) fn speech(&self) -> Option<Speech> {
+        let decode = match self.kind {
+            PCMA => decode_alaw,
+            PCMU => decode_ulaw,
+            _ => return None,
+        };
+        let samples = self.payload.iter().copied().map(decode).collect();
+        Some(Speech { source: self.source, timestamp: self.timestamp, samples })
     }
 }
 

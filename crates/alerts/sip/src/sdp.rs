@@ -18,7 +18,7 @@ pub struct RemoteAudio {
     pub(crate) codec: u8,
     pub(crate) keys: Option<u8>,
     pub(crate) listens: bool,
-    sends: bool,
+    pub(crate) sends: bool,
     /// All of its streams in order, as an answer declines them. `None` stands for the accepted one.
     streams: Vec<Option<String>>,
 }

@@ -10,13 +10,14 @@ use tokio::time::{Instant, interval, sleep, sleep_until};
 
 use crate::{
     account::SipError,
-    call::{CallEvent, Owner},
     dialog::Dialog,
-    media::{KeySource, Media},
+    media::Media,
     message::{ALLOWED_METHODS, Message},
+    owner::{CallEvent, Owner},
     router::{Received, Subscription},
     rtp::{PACKET_TIME, Packetizer, key_of_info},
     sdp::{RemoteAudio, describe},
+    stream::{KeySource, StreamHandle, Trouble},
     syntax::{bare, parameter},
 };
 
@@ -36,6 +37,7 @@ pub(crate) struct Session {
     pub(crate) dialog: Dialog,
     pub(crate) owner: Owner,
     pub(crate) media: Media,
+    handle: StreamHandle,
     pub(crate) requests: Subscription,
     /// Ends when the phone system is gone.
     pub(crate) outage: BoxFuture<'static, SipError>,
@@ -50,7 +52,12 @@ pub(crate) struct Session {
 }
 
 impl Session {
-    pub(crate) async fn open(dialog: Dialog, owner: Owner, packets: Packetizer) -> Result<Self, SipError> {
+    pub(crate) async fn open(
+        dialog: Dialog,
+        owner: Owner,
+        handle: StreamHandle,
+        packets: Packetizer,
+    ) -> Result<Self, SipError> {
         let media = Media::open(&dialog, owner.clone(), packets).await.map_err(SipError::connection)?;
         Ok(Self {
             requests: dialog.subscribe(),
@@ -59,6 +66,7 @@ impl Session {
             dialog,
             owner,
             media,
+            handle,
             version: 0,
             is_up: false,
             expiry_seconds: None,
@@ -80,7 +88,9 @@ impl Session {
 
     /// Starts the speech.
     pub(crate) fn pick_up(&mut self) -> Result<(), SipError> {
-        self.media.remote.as_ref().ok_or(SipError::Audio)?;
+        self.media.stream.lock().remote.as_ref().ok_or(SipError::Audio)?;
+        self.handle.set(&self.media.stream);
+        self.owner.dialog.get_or_init(|| self.dialog.save());
         self.is_up = true;
         self.owner.report(CallEvent::PickedUp);
 
@@ -124,7 +134,10 @@ impl Session {
                         return Some(CallEvent::Failed(error));
                     }
                 }
-                error = self.media.run(&mut clock), if self.is_up => return Some(CallEvent::Failed(error)),
+                trouble = self.media.run(&mut clock), if self.is_up => match trouble {
+                    Trouble::Quiet => self.refresh(),
+                    Trouble::Failed(error) => return Some(CallEvent::Failed(error)),
+                },
                 request = self.requests.next() => {
                     if self.serve(&request).await {
                         return Some(CallEvent::HungUp);
@@ -137,17 +150,22 @@ impl Session {
     }
 
     async fn conclude(&mut self, outcome: Outcome) -> Result<(), SipError> {
+        // While speech arrives, a refresh without a response ends nothing.
+        let is_doubtful = self.media.stream.lock().is_doubtful();
         let message = match outcome {
             Outcome::Acknowledged(Some(ack)) => ack,
             Outcome::Acknowledged(None) if !self.is_up => return Err(SipError::Silent),
             Outcome::Refreshed(Ok(response)) => {
                 match response.status() {
+                    200..300 => self.follow_timer(&response),
+                    status @ 408 if is_doubtful => return Err(SipError::Status(status)),
                     491 => self.refresh_at = Some(Instant::now() + PAUSE_AFTER_GLARE),
                     status @ 481 => return Err(SipError::Status(status)),
                     _ => {}
                 }
                 response
             }
+            Outcome::Refreshed(Err(error)) if is_doubtful => return Err(error),
             Outcome::Acknowledged(None) | Outcome::Refreshed(Err(_)) => return Ok(()),
         };
 
@@ -168,6 +186,11 @@ impl Session {
             return false;
         }
 
+        // A key counts even if the phone hangs up right after it.
+        if self.is_up {
+            self.media.stream.lock().receive_all();
+        }
+
         match method {
             "INVITE" | "UPDATE" => {
                 self.dialog.follow_contact(&request.message);
@@ -177,7 +200,7 @@ impl Session {
             }
             "INFO" => {
                 if let Some(key) = key_of_info(&request.message.body).filter(|_| self.is_up) {
-                    self.media.report_key(key, KeySource::Request);
+                    self.media.stream.lock().report_key(key, KeySource::Request);
                 }
                 request.respond(200);
             }
@@ -211,7 +234,7 @@ impl Session {
         offer
     }
 
-    /// Leaves refreshing to the other side, unless it cannot or will not. The owner limits the call, so a missing refresh ends nothing.
+    /// Leaves refreshing to the other side, unless it cannot or will not. Missing packets end a call, not a missing refresh.
     fn agree_on_timer(&mut self, request: &Message, response: Message) -> Message {
         let requested = request.header("Session-Expires");
         let Ok(seconds) = bare(requested).parse::<u32>() else { return response };
@@ -227,6 +250,16 @@ impl Session {
         response.with(if knows_timers { "Require" } else { "Supported" }, "timer")
     }
 
+    /// Takes over the timer in the response to an `INVITE` of this side.
+    pub(crate) fn follow_timer(&mut self, response: &Message) {
+        let agreed = response.header("Session-Expires");
+        let Ok(seconds) = bare(agreed).parse::<u32>() else { return };
+        let refreshes = parameter(agreed, "refresher").is_none_or(|side| side.eq_ignore_ascii_case("uac"));
+
+        self.expiry_seconds = refreshes.then_some(seconds);
+        self.schedule_refresh();
+    }
+
     fn schedule_refresh(&mut self) {
         let half = self.expiry_seconds.map(|seconds| Duration::from_secs(seconds.into()) / 2);
         self.refresh_at = half.map(|half| Instant::now() + half.max(REFRESH_INTERVAL_MIN));
@@ -237,7 +270,7 @@ impl Session {
         self.schedule_refresh();
         let mut dialog = self.dialog.clone();
         let expiry_seconds = self.expiry_seconds;
-        let agreed = self.media.remote.clone();
+        let agreed = self.media.stream.lock().remote.clone();
         let offer = self.describe(agreed.as_ref());
 
         self.pending.push(Box::pin(async move {

@@ -11,6 +11,7 @@ use crate::{
     account::{SipAccount, SipError},
     agent::Agent,
     call::Call,
+    dialog::{Dialog, SavedDialog},
     incoming::{IncomingCall, offer},
     outgoing::{self, Dialling},
     registration::{Purpose, Registration},
@@ -68,6 +69,15 @@ impl Trunk {
         entropy: &'a dyn Entropy,
     ) -> BoxFuture<'a, Result<Call, SipError>> {
         Box::pin(outgoing::dial(&self.registration, dialling, entropy))
+    }
+
+    /// Ends a call whose process has died, if the system can be reached.
+    pub fn hang_up(&self, saved: SavedDialog) -> BoxFuture<'_, ()> {
+        Box::pin(async {
+            if let Ok(link) = self.agent.link().await {
+                Dialog::restore(&self.agent, &link, saved).hang_up().await;
+            }
+        })
     }
 
     /// Keeps this node reachable, if it is called every two seconds. With `registers`, it also renews the registration when that is due.

@@ -4,6 +4,7 @@
 mod sip_peers {
     mod connections;
     mod incoming;
+    mod live;
     mod outgoing;
     mod peer;
 }

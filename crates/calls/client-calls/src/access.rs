@@ -2,7 +2,7 @@
 //! an OpenID token, as they would with a separate service. So do members on other servers: they publish at home,
 //! and only listen here. Specification: MSC4195, "Acquiring a token for the SFU".
 
-use alphorn_engine::{ReadError, token_hash};
+use alphorn_engine::{ReadError, check_class_allows_calls, token_hash};
 use alphorn_http::federation::{FederationError, FederationRequest, encode_component};
 use alphorn_http::{App, Client, JsonBody, JsonResponse, Result};
 use alphorn_model::{ErrorCode, OwnedUserId, Refusal, RoomId, ServerName, UserId};
@@ -20,7 +20,7 @@ use crate::token::{Grant, Owner};
 use crate::transports::socket_url;
 
 /// The slot of the call that every room has.
-const ROOM_CALL: &str = "m.call#ROOM";
+pub(crate) const ROOM_CALL: &str = "m.call#ROOM";
 
 /// The maximum length of an id from a client, in bytes.
 const ID_BYTES_MAX: usize = 512;
@@ -121,8 +121,8 @@ async fn issue(app: &App, calls: &Calls, owner: Owner, room: String, slot: &str,
     if [&room, slot, &identity].iter().any(|id| id.len() > ID_BYTES_MAX) {
         return Err(Refusal::invalid_param(format!("an id is longer than {ID_BYTES_MAX} bytes")).into());
     }
-    if !may_take_part(app, &owner, &room).await? {
-        return Err(unauthorised().into());
+    if let Some(refusal) = find_refusal(app, &owner, &room).await? {
+        return Err(refusal.into());
     }
     let conference = hash(&[&room, slot]);
     let grant = Grant::new(conference, server_of(&owner.user) == app.engine().server_name().as_str());
@@ -130,34 +130,60 @@ async fn issue(app: &App, calls: &Calls, owner: Owner, room: String, slot: &str,
     JsonResponse::from_value(&json!({ "url": socket_url(app), "jwt": jwt }))
 }
 
-/// Whether somebody is in a room, may use their account, and has not signed out the device. The user of another server
-/// must be in the room, and that server must have access to it.
+/// Whether somebody may take part in the call of a room.
 pub(crate) async fn may_take_part(
     app: &App,
     owner: &Owner,
     room: &str,
 ) -> std::result::Result<bool, Refusal> {
-    let (Owner { user, device }, room) = (owner.clone(), room.to_owned());
-    let reading_app = app.clone();
-    let read = move |reader: &Reader<'_>| -> std::result::Result<bool, ReadError> {
-        let Some(room) = reader.room(&room)? else { return Ok(false) };
-        let member = reader.member(room.nid, &user)?;
-        if member.is_none_or(|member| member.membership != Membership::Join) {
-            return Ok(false);
+    Ok(find_refusal(app, owner, room).await?.is_none())
+}
+
+/// Returns why somebody may not take part. Only members learn that the room's class forbids calls.
+async fn find_refusal(app: &App, owner: &Owner, room: &str) -> std::result::Result<Option<Refusal>, Refusal> {
+    let (reading_app, owner, room) = (app.clone(), owner.clone(), room.to_owned());
+    let read = app.engine().read(move |reader| match reader.room(&room)? {
+        Some(room) if is_active_member(reader, &reading_app, &owner, room.nid)? => {
+            Ok(reader.room_class(room.nid)?.and_then(|stored| check_class_allows_calls(&stored.class).err()))
         }
-        let user_id = UserId::parse(&user).map_err(|error| Refusal::caused_by(&error))?;
-        if user_id.server_name() != &**reading_app.engine().server_name() {
-            return shares_room(reader, &reading_app, room.nid, user_id.server_name());
-        }
-        let is_active = reader.account(&user)?.is_some_and(|account| !account.locked && !account.deactivated);
-        // Users of application services may have no device. Its id is then empty.
-        let is_signed_in = match device.filter(|device| !device.is_empty()) {
-            Some(device) => reader.device(&user, &device)?.is_some(),
-            None => true,
-        };
-        Ok(is_active && is_signed_in)
+        _ => Ok(Some(unauthorised())),
+    });
+    read.await
+}
+
+/// Whether somebody is in a room, may use their account, and has not signed out the device. The user of another server
+/// must be in the room, and that server must have access to it.
+fn is_active_member(
+    reader: &Reader<'_>,
+    app: &App,
+    Owner { user, device }: &Owner,
+    room: i64,
+) -> std::result::Result<bool, ReadError> {
+    if reader.member(room, user)?.is_none_or(|member| member.membership != Membership::Join) {
+        return Ok(false);
+    }
+
+    let user_id = UserId::parse(user).map_err(|error| Refusal::caused_by(&error))?;
+    if user_id.server_name() != &**app.engine().server_name() {
+        return shares_room(reader, app, room, user_id.server_name());
+    }
+
+    is_active_device(reader, user, device.as_deref())
+}
+
+/// Whether a local account may be used, and has not signed out the device.
+pub(crate) fn is_active_device(
+    reader: &Reader<'_>,
+    user: &str,
+    device: Option<&str>,
+) -> std::result::Result<bool, ReadError> {
+    let is_active = reader.account(user)?.is_some_and(|account| !account.locked && !account.deactivated);
+    // Users of application services may have no device. Its id is then empty.
+    let is_signed_in = match device.filter(|device| !device.is_empty()) {
+        Some(device) => reader.device(user, device)?.is_some(),
+        None => true,
     };
-    app.engine().read(read).await
+    Ok(is_active && is_signed_in)
 }
 
 /// Returns true if this server and another one are in a room, and data of the room may pass between them.
@@ -229,7 +255,7 @@ fn unauthorised() -> Refusal {
 
 /// Returns the name of a conference or participant. It does not reveal the user or the room. Specification: MSC4195,
 /// "Canonical JSON Serialization".
-fn hash(parts: &[&str]) -> String {
+pub(crate) fn hash(parts: &[&str]) -> String {
     STANDARD_NO_PAD.encode(digest(&SHA256, json!(parts).to_string().as_bytes()))
 }
 

@@ -80,7 +80,7 @@ pub enum StartError {
 /// The media server. Cheap to clone.
 #[derive(Clone)]
 pub struct Calls {
-    commands: mpsc::Sender<Command>,
+    pub(crate) commands: mpsc::Sender<Command>,
     statistics: Arc<SharedStatistics>,
     contact: watch::Receiver<Option<NodeContact>>,
     pub(crate) tokens: TokenKey,

@@ -7,9 +7,11 @@ mod access;
 mod addresses;
 mod calls;
 pub mod config;
+pub mod internal;
 mod media_thread;
 mod metrics;
 mod port;
+mod ringing;
 pub mod rules;
 mod signalling;
 mod sockets;
@@ -36,7 +38,8 @@ pub fn routes(calls: Option<Calls>) -> Router<App> {
         .route("/_matrix/client/r0/voip/turnServer", get(turn_server::credentials))
         .route("/_matrix/client/v3/voip/turnServer", get(turn_server::credentials))
         .route("/_matrix/client/v1/rtc/transports", get(transports::list))
-        .route("/_matrix/client/unstable/org.matrix.msc4143/rtc/transports", get(transports::list_unstable));
+        .route("/_matrix/client/unstable/org.matrix.msc4143/rtc/transports", get(transports::list_unstable))
+        .merge(ringing::api::routes());
     let Some(calls) = calls else { return transports };
     let service = Router::new()
         .route("/sfu/get", post(access::token_by_openid))

@@ -20,9 +20,6 @@ const BATCH: usize = 64;
 /// Larger datagrams do not exist in calls.
 const DATAGRAM_BYTES_MAX: usize = 2_048;
 
-/// When the processor is busy, messages go before calls.
-const NICENESS: i32 = 5;
-
 /// The interval at which statistics are updated, and unused allocations and streams are removed.
 const MAINTENANCE_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -37,6 +34,9 @@ pub struct CallStatistics {
 
 /// The statistics, which the thread updates every second.
 pub(crate) type SharedStatistics = parking_lot::Mutex<CallStatistics>;
+
+/// What the media thread does for an internal participant.
+pub(crate) type Action = Box<dyn FnOnce(&mut Sfu, Instant) + Send>;
 
 /// A request to the thread.
 pub(crate) enum Command {
@@ -66,6 +66,8 @@ pub(crate) enum Command {
         participant: ParticipantId,
         voice: Voice,
     },
+    /// Acts for a participant within this program.
+    Internal(Action),
     /// Ends the TURN credentials of an account.
     Revoke {
         account: String,
@@ -106,10 +108,6 @@ pub(crate) fn start(
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let commands = Mutex::new(commands);
     let run = async move {
-        // On Linux, the priority belongs to the thread.
-        if let Err(error) = rustix::process::nice(NICENESS) {
-            tracing::warn!(%error, "could not lower the priority of calls");
-        }
         match UdpSocket::from_std(socket) {
             Ok(socket) => {
                 supervise("calls", || async {
@@ -208,6 +206,7 @@ impl MediaThread<'_> {
             Command::Expel { participant } => self.sfu.expel(participant),
             Command::SendAway { participant } => self.sfu.send_away(participant),
             Command::SetVoice { participant, voice } => self.sfu.set_voice(participant, voice),
+            Command::Internal(action) => action(&mut self.sfu, now),
             Command::Revoke { account } => self.port.turn.revoke(&account),
             Command::OpenStream { peer, stream, answer } => {
                 let _gone = answer.send(self.port.open_stream(&mut self.sfu, peer, stream));

@@ -21,7 +21,7 @@ pub const RULES_EVENT: &str = "io.alphorn.call.rules";
 const PUSH_TO_TALK_EVENT: &str = "io.alphorn.push_to_talk";
 
 /// For this time after the end of a call, only a host can start it again.
-const ENDED_MS: TimestampMs = 3_600_000;
+pub const ENDED_MS: TimestampMs = 3_600_000;
 
 /// The shortest and the longest time between two looks at a room.
 const PAUSE: Duration = Duration::from_millis(50);

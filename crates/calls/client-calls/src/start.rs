@@ -17,16 +17,22 @@ use hkdf::Hkdf;
 use sha2::Sha256;
 
 use crate::config::CallsConfig;
-use crate::{CallSettings, Calls, ClusterNode};
+use crate::{CallSettings, Calls, ClusterNode, ringing};
 
 /// The rate limits of the endpoints.
-pub const RATES: [(&str, Rate); 1] = [("call", Rate { per_second: 0.2, burst: 20.0 })];
+pub const RATES: [(&str, Rate); 2] = [
+    ("call", Rate { per_second: 0.2, burst: 20.0 }),
+    (ringing::api::RING_ROOM, Rate { per_second: 1.0 / 60.0, burst: 3.0 }),
+];
 
 /// How often the other nodes learn about the load of this one.
 const LOAD_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Starts the media server. Returns `None` if calls are disabled or not possible. The server then runs without them.
 pub fn start(node: &Node, key: &SigningKey) -> Option<Calls> {
+    // Clients can also use another media server.
+    ringing::follower::start(node);
+
     let (config, clock) = (&node.config, node.engine.clock());
     if !config.section::<CallsConfig>().enabled {
         return None;

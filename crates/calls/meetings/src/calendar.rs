@@ -15,6 +15,8 @@ pub(crate) struct Event<'a> {
     /// The same for all versions of the event.
     pub(crate) uid: String,
     pub(crate) link: &'a str,
+    /// How to join by telephone.
+    pub(crate) dial_in: Option<String>,
     pub(crate) organiser_name: &'a str,
     pub(crate) organiser_address: &'a str,
     /// The address of the recipient, who does not learn those of others. A file has none.
@@ -67,6 +69,7 @@ impl Event<'_> {
         if self.is_cancelled {
             return event.with("STATUS", "CANCELLED");
         }
+        let dial_in = self.dial_in.as_ref().map(|text| format!("\n\n{text}")).unwrap_or_default();
         let alarm = Component::new("VALARM")
             .with("ACTION", "DISPLAY")
             .with("DESCRIPTION", &meeting.title)
@@ -75,7 +78,7 @@ impl Event<'_> {
             .with("STATUS", "CONFIRMED")
             .with("LOCATION", link)
             .with("URL", link)
-            .with("DESCRIPTION", format!("{}\n{link}", Texts::of(meeting.language).join))
+            .with("DESCRIPTION", format!("{}\n{link}{dial_in}", Texts::of(meeting.language).join))
             .with_children([alarm])
     }
 

@@ -17,7 +17,7 @@ use serde_json::json;
 
 use crate::dates::{exceptions_with, only_day, remaining_exceptions};
 use crate::queries::Queries as _;
-use crate::room::{MEETING_EVENT, membership};
+use crate::room::{MEETING_EVENT, RoomOptions, TELEPHONES_EVENT, host_decision, membership};
 use crate::schedule::{Times, milliseconds};
 use crate::service::{Meetings, is_current, name_of};
 use crate::texts::Texts;
@@ -46,6 +46,15 @@ pub(crate) struct MeetingInput {
     schedule: Option<MeetingSchedule>,
     /// At most 100 user ids and e-mail addresses.
     pub(crate) invitees: Vec<String>,
+    /// Whether telephones can take part. The server and the phone system then hear the call. By default false, or unchanged.
+    pub(crate) telephones: Option<bool>,
+}
+
+impl MeetingInput {
+    pub(crate) fn with_telephones(title: &str, language: Language) -> Self {
+        let title = shorten(title, TITLE_CHARS_MAX);
+        Self { title, language, title_in_subject: Some(false), telephones: Some(true), ..Self::default() }
+    }
 }
 
 /// A new meeting.
@@ -57,10 +66,15 @@ pub(crate) struct NewMeeting {
     pub(crate) input: MeetingInput,
     /// Whether only hosts and presenters speak.
     #[serde(default)]
-    town_hall: bool,
+    pub(crate) town_hall: bool,
     /// The id of the class of its room.
     #[serde(default)]
-    class: Option<String>,
+    pub(crate) class: Option<String>,
+    /// How long it lasts, if the server opens it. The organiser's other meetings then cannot prevent it.
+    #[serde(skip)]
+    pub(crate) lifetime_ms: Option<TimestampMs>,
+    #[serde(skip)]
+    pub(crate) unlisted: bool,
 }
 
 /// Joins the words of a text with single spaces, and removes the characters that change its direction.
@@ -134,21 +148,30 @@ impl Meetings {
         new: NewMeeting,
     ) -> Result<Meeting, Refusal> {
         self.engine.check_feature(Feature { level: THIRD, path: "Fact.Meeting" }).await?;
-        let MeetingInput { title, title_in_subject, language, schedule, invitees } =
-            self.check(organiser, new.input).await?;
+        let MeetingInput { title, title_in_subject, language, schedule, invitees, .. } =
+            self.check(organiser, new.input.clone()).await?;
         let (wanted, user, now) = (id.to_owned(), organiser.to_string(), self.engine.now_ms());
         let read = self.engine.read(move |reader| {
             Ok((reader.meeting(&wanted)?, reader.meetings_of(&user, now, MEETINGS_MAX)?.len()))
         });
         let meeting = match read.await? {
             (Some(existing), _) => existing,
-            (None, MEETINGS_MAX..) => {
+            (None, MEETINGS_MAX..) if new.lifetime_ms.is_none() => {
                 let message = format!("you are in {MEETINGS_MAX} meetings: cancel or leave some of them");
                 return Err(Refusal::new(ErrorCode::BadState, message).with_status(409));
             }
             (None, _) => {
-                let expires_at = expiry(schedule.as_ref().map(Times::of).transpose()?, now)?;
-                let room = self.create_room(organiser, &title, new.town_hall, new.class).await?;
+                let expires_at = match new.lifetime_ms {
+                    Some(lifetime) => now + lifetime,
+                    None => expiry(schedule.as_ref().map(Times::of).transpose()?, now)?,
+                };
+                let options = RoomOptions {
+                    class: new.class,
+                    town_hall: new.town_hall,
+                    telephones: new.input.telephones == Some(true),
+                    unlisted: new.unlisted,
+                };
+                let room = self.create_room(organiser, &title, options).await?;
                 let organiser = organiser.to_string();
                 let (link_since, sequence, cancelled) = (now, 0, false);
                 let meeting = Meeting {
@@ -165,6 +188,7 @@ impl Meetings {
                     title_in_subject: title_in_subject.unwrap_or(true),
                     exceptions: Vec::new(),
                     postponement: None,
+                    unlisted: new.unlisted,
                 };
                 self.save(id, move |before| Ok(before.cloned().unwrap_or_else(|| meeting.clone()))).await?
             }
@@ -193,6 +217,7 @@ impl Meetings {
             schedule: None,
             invitees,
             title_in_subject: Some(false),
+            telephones: None,
         };
         let created = self.create(&id, organiser, NewMeeting { input, ..NewMeeting::default() }).await?;
         if created.organiser == organiser.as_str() {
@@ -212,7 +237,7 @@ impl Meetings {
         Ok((id.clone(), self.link_of(&id, &meeting)))
     }
 
-    /// Stores a meeting if it has changed, with the e-mails that follow from that.
+    /// Stores a meeting if it has changed, with the e-mails that follow from that. A change of `sequence` notifies everybody.
     async fn save(
         &self,
         id: &str,
@@ -230,7 +255,7 @@ impl Meetings {
             }
             let notify = if sends_mail { affected(before.as_ref(), &meeting) } else { Vec::new() };
             let day = before.as_ref().and_then(|before| only_day(before, &meeting));
-            meeting.sequence += u32::from(before.is_some());
+            meeting.sequence = before.map_or(0, |before| before.sequence + 1);
             Ok((
                 vec![Fact::Meeting(MeetingFact::Saved { meeting: Box::new(meeting.clone()), notify, day })],
                 meeting,
@@ -283,7 +308,8 @@ impl Meetings {
         read.await?.ok_or_else(|| Refusal::not_found("meeting not found"))
     }
 
-    pub(crate) async fn find_hosted(&self, id: &str, host: &OwnedUserId) -> Result<Meeting, Refusal> {
+    /// Returns a meeting of which a user is a host.
+    pub async fn find_hosted(&self, id: &str, host: &OwnedUserId) -> Result<Meeting, Refusal> {
         let meeting = self.find(id, host).await?;
         if !self.is_host(&meeting.room, host).await? {
             return Err(Refusal::forbidden("only hosts of the meeting can do this"));
@@ -329,20 +355,36 @@ impl Meetings {
         input: MeetingInput,
     ) -> Result<Meeting, Refusal> {
         let (input, now) = (self.check(host, input).await?, self.engine.now_ms());
+        // Invalid input must not switch telephones on.
+        let stored = self.find_hosted(id, host).await?;
+        changed(&stored, &input, now)?;
+
+        let has_new_dial_in = self.switch_telephones(stored, host, input.telephones).await?;
         let change = move |before: Meeting| {
-            check_not_cancelled(&before)?;
-            let MeetingInput { title, title_in_subject, language, schedule, invitees } = input.clone();
-            let title_in_subject = title_in_subject.unwrap_or(before.title_in_subject);
-            let mut after =
-                Meeting { title, title_in_subject, language, schedule, invitees, ..before.clone() };
-            after.postponement = postponement(&before, &after);
-            if after.schedule != before.schedule {
-                after.exceptions = remaining_exceptions(&before, &after)?;
-                after.expires_at = expiry(Times::of_meeting(&after)?, now)?;
-            }
-            Ok(after)
+            Ok(Meeting {
+                sequence: before.sequence + u32::from(has_new_dial_in),
+                ..changed(&before, &input, now)?
+            })
         };
         self.modify(id, host, change).await
+    }
+
+    /// Returns true if the invitations gain or lose the dial-in number.
+    async fn switch_telephones(
+        &self,
+        meeting: Meeting,
+        host: &OwnedUserId,
+        allowed: Option<bool>,
+    ) -> Result<bool, Refusal> {
+        let Some(allowed) = allowed else { return Ok(false) };
+        let room = meeting.room.clone();
+        if self.engine.read(move |reader| host_decision(reader, &meeting)).await?.unwrap_or(false) == allowed
+        {
+            return Ok(false);
+        }
+
+        self.set_state(&room, host, TELEPHONES_EVENT, &json!({ "allowed": allowed })).await?;
+        Ok(self.phone_system().dial_in_number.is_some())
     }
 
     pub(crate) async fn change_date(
@@ -374,6 +416,19 @@ impl Meetings {
     }
 }
 
+fn changed(before: &Meeting, input: &MeetingInput, now: TimestampMs) -> Result<Meeting, Refusal> {
+    check_not_cancelled(before)?;
+    let MeetingInput { title, title_in_subject, language, schedule, invitees, .. } = input.clone();
+    let title_in_subject = title_in_subject.unwrap_or(before.title_in_subject);
+    let mut after = Meeting { title, title_in_subject, language, schedule, invitees, ..before.clone() };
+    after.postponement = postponement(before, &after);
+    if after.schedule != before.schedule {
+        after.exceptions = remaining_exceptions(before, &after)?;
+        after.expires_at = expiry(Times::of_meeting(&after)?, now)?;
+    }
+    Ok(after)
+}
+
 fn check_not_cancelled(meeting: &Meeting) -> Result<(), Refusal> {
     if meeting.cancelled {
         return Err(Refusal::new(ErrorCode::BadState, "the meeting is cancelled").with_status(409));
@@ -399,6 +454,7 @@ fn affected(before: Option<&Meeting>, after: &Meeting) -> Vec<String> {
             it.title_in_subject,
             it.link_since,
             it.cancelled,
+            it.sequence,
         )
     };
     let earlier: BTreeSet<&String> = before.iter().flat_map(|before| &before.invitees).collect();

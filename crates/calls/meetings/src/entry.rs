@@ -2,28 +2,25 @@
 
 use alphorn_client_calls::rules::is_town_hall;
 use alphorn_domain::MembershipChange;
-use alphorn_engine::{NewSession, ReadError, RoomCommand, budget::Caller, budget::Subject};
+use alphorn_engine::{NewSession, RoomCommand, budget::Caller, budget::Subject};
 use alphorn_http::{App, Client, Json, JsonBody, Registration, Result};
-use alphorn_model::compliance::{Archiving, Invitees};
+use alphorn_model::compliance::Archiving;
 use alphorn_model::fact::AccountFact;
 use alphorn_model::meeting::Meeting;
-use alphorn_model::{Aggregate, Fact, OwnedRoomId, OwnedUserId, RawJson, Refusal, TimestampMs, UserId};
-use alphorn_store::{Membership, Reader};
+use alphorn_model::{Aggregate, Fact, OwnedRoomId, OwnedUserId, RawJson, Refusal, UserId};
+use alphorn_store::Membership;
 use axum::{Extension, extract::State};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::changes::one_line;
-use crate::guests::{GUESTS_MAX, LIFETIME_MS, are_allowed};
+use crate::door::Door;
+use crate::guests::{GUESTS_MAX, LIFETIME_MS};
 use crate::queries::Queries as _;
-use crate::room::is_locked;
 use crate::schedule::Occurrence;
-use crate::service::{Meetings, is_current, name_of};
+use crate::service::{Meetings, name_of};
+use crate::telephones::{DialIn, TelephoneAccess};
 use crate::texts::Texts;
-
-/// The most people in a waiting room, and the most guests of a meeting within the lifetime of their accounts.
-const WAITING_MAX: usize = 100;
-const RECENT_GUESTS_MAX: usize = 2_000;
 
 const NAME_CHARS_MAX: usize = 60;
 const DEVICE: &str = "GUEST";
@@ -33,53 +30,6 @@ const DEVICE: &str = "GUEST";
 pub(crate) struct Link {
     /// What follows `/#/meet/`.
     code: String,
-}
-
-/// Whether somebody can ask to join.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum Door {
-    /// Everybody can.
-    Open,
-    /// Only people with an account can.
-    NoGuests,
-    /// Too many people are waiting, or have come as guests.
-    Full,
-    /// Hosts have locked the meeting.
-    Locked,
-    /// The meeting was cancelled, or its link has expired.
-    Over,
-}
-
-impl Door {
-    pub(crate) fn of(reader: &Reader<'_>, meeting: &Meeting, now: TimestampMs) -> Result<Self, ReadError> {
-        let Some(room) = reader.room(meeting.room.as_str())?.filter(|_| is_current(meeting, now)) else {
-            return Ok(Self::Over);
-        };
-        let is_local =
-            reader.room_class(room.nid)?.is_some_and(|stored| stored.class.invitees == Invitees::Local);
-        Ok(if is_locked(reader, room.nid)? {
-            Self::Locked
-        } else if is_local || !are_allowed(reader)? {
-            Self::NoGuests
-        } else if reader.members_with_membership(room.nid, Membership::Knock, WAITING_MAX)?.len()
-            >= WAITING_MAX
-            || reader.recent_guest_count(meeting.room.as_str(), now)? >= RECENT_GUESTS_MAX
-        {
-            Self::Full
-        } else {
-            Self::Open
-        })
-    }
-
-    fn refusal(self) -> Refusal {
-        Refusal::forbidden(match self {
-            Self::Open | Self::Full => "too many people are asking to join this meeting",
-            Self::NoGuests => "this meeting is only for people with an account",
-            Self::Locked => "a host has locked this meeting",
-            Self::Over => "this meeting is over or cancelled",
-        })
-    }
 }
 
 /// What everybody with the link learns.
@@ -95,6 +45,8 @@ pub(crate) struct LinkInfo {
     archive: Archiving,
     /// Whether only presenters speak.
     town_hall: bool,
+    telephones: TelephoneAccess,
+    dial_in: Option<DialIn>,
 }
 
 /// Finds the meeting of a link. From now on the meeting pays for the request, so a flood uses nobody else's budget.
@@ -113,12 +65,14 @@ pub(crate) async fn describe(
     Extension(meetings): Extension<Meetings>,
     JsonBody(link): JsonBody<Link>,
 ) -> Result<Json<LinkInfo>> {
-    let (_, meeting, door) = open(&app, &meetings, &link.code).await?;
+    let (id, meeting, door) = open(&app, &meetings, &link.code).await?;
     let (organisation, now) = (app.settings().string("organisation_name"), app.engine().now_ms());
     let read = app.engine().read(move |reader| {
         let room = reader.room(meeting.room.as_str())?.map(|room| room.nid);
         let class = room.map(|room| reader.room_class(room)).transpose()?.flatten();
         Ok(LinkInfo {
+            telephones: meetings.telephone_access(reader, &meeting)?,
+            dial_in: meetings.dial_in(reader, &id, &meeting)?,
             next: Occurrence::next(&meeting, now),
             organiser: name_of(reader, &meeting.organiser)?,
             title: meeting.title,
@@ -197,7 +151,12 @@ pub(crate) struct Entry {
 }
 
 impl Meetings {
-    async fn create_guest(&self, user: &OwnedUserId, room: &OwnedRoomId, name: &str) -> Result<(), Refusal> {
+    pub(crate) async fn create_guest(
+        &self,
+        user: &OwnedUserId,
+        room: &OwnedRoomId,
+        name: &str,
+    ) -> Result<(), Refusal> {
         let value = Some(RawJson::of(&name).map_err(|error| Refusal::caused_by(&error))?);
         let facts = [
             AccountFact::Registered { password_hash: None, admin: false, guest: true, appservice: None },

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use alphorn_client_calls::rules::ended_at;
 use alphorn_engine::{Engine, ReadError};
-use alphorn_model::compliance::Invitees;
+use alphorn_model::compliance::{Class, Invitees};
 use alphorn_model::fact::AccountFact;
 use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs};
 use alphorn_store::{Membership, Reader};
@@ -26,6 +26,16 @@ const INTERVAL: Duration = Duration::from_secs(2);
 /// Returns whether administrators allow guests.
 pub(crate) fn are_allowed(reader: &Reader<'_>) -> Result<bool, ReadError> {
     Ok(reader.settings()?.get("meeting_guests").is_none_or(|allowed| allowed != false))
+}
+
+pub(crate) fn class_admits_guests(class: &Class) -> bool {
+    class.invitees != Invitees::Local && !class.forbids_calls
+}
+
+/// Returns whether administrators and the class of a room allow guests.
+pub(crate) fn are_welcome(reader: &Reader<'_>, room: i64) -> Result<bool, ReadError> {
+    Ok(are_allowed(reader)?
+        && reader.room_class(room)?.is_none_or(|stored| class_admits_guests(&stored.class)))
 }
 
 /// Deactivates accounts until the future is dropped. `arrivals` changes with each new guest.
@@ -72,9 +82,8 @@ fn due_guests<'a>(
     let id = guests.first().map_or("", |guest| &guest.room);
     let meeting = reader.meeting_of_room(id)?.filter(|meeting| is_current(meeting, now));
     let Some((meeting, room)) = meeting.zip(reader.room(id)?) else { return Ok(guests.iter().collect()) };
-    let is_local =
-        reader.room_class(room.nid)?.is_some_and(|stored| stored.class.invitees == Invitees::Local);
-    let (are_welcome, ended_at) = (!is_local && are_allowed(reader)?, ended_at(reader, room.nid)?);
+    let are_welcome = are_welcome(reader, room.nid)?;
+    let ended_at = ended_at(reader, room.nid)?;
     let mut due = Vec::new();
     for guest in guests {
         let age = now.saturating_sub(guest.created_at);

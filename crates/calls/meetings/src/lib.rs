@@ -5,6 +5,7 @@ mod api;
 mod calendar;
 mod changes;
 mod dates;
+mod door;
 mod entry;
 mod guests;
 mod mails;
@@ -13,8 +14,10 @@ mod room;
 mod schedule;
 mod service;
 pub mod start;
+pub mod telephones;
 mod texts;
 mod views;
 
 pub use api::routes;
+pub use room::membership;
 pub use service::Meetings;

@@ -167,6 +167,8 @@ impl Meetings {
         }
         lines.extend(postponed.filter(|_| !is_over).map(|_| texts.postponed.to_owned()));
         lines.push(if is_over { texts.cancelled.to_owned() } else { format!("{}\r\n{link}", texts.join) });
+        let dial_in = self.dial_in(reader, id, meeting)?.filter(|_| !is_over).map(|it| it.describe(texts));
+        lines.extend(dial_in.clone());
         // Exchange names the entry after the subject. But mail servers log subjects, and a title can name a patient.
         let subject = match (meeting.title_in_subject, is_cancelled, meeting.sequence) {
             (true, true, _) => texts.cancelled_subject.replace("{title}", &meeting.title),
@@ -182,6 +184,7 @@ impl Meetings {
             times,
             uid: format!("{id}@{server}"),
             link: &link,
+            dial_in,
             organiser_name: &name,
             organiser_address: reply_to.as_deref().unwrap_or(sender),
             attendee,

@@ -27,9 +27,16 @@ pub(crate) impl Reader<'_> {
     fn meetings_of(&self, user: &str, now: TimestampMs, limit: usize) -> Result<Vec<(String, Meeting)>> {
         let sql = "SELECT g.id, g.meeting FROM members m INDEXED BY members_by_user CROSS JOIN rooms r CROSS JOIN meetings g \
                    WHERE m.user = ?1 AND m.membership IN (?2, ?3) AND r.nid = m.room AND g.room = r.room_id \
-                   AND g.expires_at > ?4 LIMIT ?5";
+                   AND g.expires_at > ?4 AND g.meeting ->> 'unlisted' IS NULL LIMIT ?5";
         let parameters = (user, Membership::Join.number(), Membership::Invite.number(), now, limit);
         self.all(sql, parameters, |row| Ok((row.get(0)?, from_json(row, 1)?)))
+    }
+
+    /// Returns the ids of the meetings whose link has not expired, and when it was made.
+    fn working_links(&self, now: TimestampMs, limit: usize) -> Result<Vec<(String, TimestampMs)>> {
+        let sql = "SELECT id, meeting ->> 'link_since' FROM meetings INDEXED BY meetings_by_expiry \
+                   WHERE expires_at > ?1 AND meeting ->> 'unlisted' IS NULL LIMIT ?2";
+        self.all(sql, (now, limit), |row| Ok((row.get(0)?, row.get(1)?)))
     }
 
     /// Returns the meetings and invitees of e-mails that wait, after a given pair.

@@ -2,7 +2,10 @@
 
 use alphorn_client_calls::rules::{RULES_EVENT, is_host};
 use alphorn_domain::{MemberDetails, MembershipChange, NewEvent, NewRoom, Preset};
-use alphorn_engine::{ReadError, RoomCommand, direct_room_class, member_details, view::EventHead};
+use alphorn_engine::{
+    ReadError, RoomCommand, check_class_allows_calls, direct_room_class, member_details, view::EventHead,
+};
+use alphorn_model::meeting::Meeting;
 use alphorn_model::{OwnedRoomId, OwnedUserId, RawJson, Refusal, RoomId};
 use alphorn_store::{Membership, Reader};
 use serde_json::{Value, json};
@@ -12,15 +15,23 @@ use crate::service::Meetings;
 /// The type of the state event from which clients learn that a meeting has changed.
 pub(crate) const MEETING_EVENT: &str = "io.alphorn.meeting";
 
-fn raw(content: &Value) -> Result<RawJson, Refusal> {
+/// The type of the state event with which hosts allow telephones.
+pub(crate) const TELEPHONES_EVENT: &str = "io.alphorn.call.telephones";
+
+/// What differs between the rooms of meetings.
+pub(crate) struct RoomOptions {
+    pub(crate) class: Option<String>,
+    pub(crate) town_hall: bool,
+    pub(crate) telephones: bool,
+    pub(crate) unlisted: bool,
+}
+
+pub(crate) fn raw(content: &Value) -> Result<RawJson, Refusal> {
     RawJson::of(content).map_err(|error| Refusal::caused_by(&error))
 }
 
-pub(crate) fn membership(
-    reader: &Reader<'_>,
-    room: &RoomId,
-    user: &str,
-) -> Result<Option<Membership>, ReadError> {
+/// Returns the membership of a user in a room.
+pub fn membership(reader: &Reader<'_>, room: &RoomId, user: &str) -> Result<Option<Membership>, ReadError> {
     let Some(room) = reader.room(room.as_str())? else { return Ok(None) };
     Ok(reader.member(room.nid, user)?.map(|member| member.membership))
 }
@@ -32,19 +43,33 @@ pub(crate) fn is_locked(reader: &Reader<'_>, room: i64) -> Result<bool, ReadErro
     Ok(content["join_rule"] != "knock")
 }
 
+/// Returns whether hosts allow telephones. `None` if nobody has decided that.
+pub(crate) fn host_decision(reader: &Reader<'_>, meeting: &Meeting) -> Result<Option<bool>, ReadError> {
+    let Some(room) = reader.room(meeting.room.as_str())? else { return Ok(None) };
+    let Some(event) = reader.state_event(room.nid, TELEPHONES_EVENT, "")? else { return Ok(None) };
+
+    let content: Value = serde_json::from_str(EventHead::parse(&event)?.content.get()).unwrap_or_default();
+    Ok(Some(event.redacted_by.is_none() && content["allowed"] == true))
+}
+
 impl Meetings {
     /// Creates the room. It gets the stricter one of the chosen class and that of the organiser's department.
     pub(crate) async fn create_room(
         &self,
         organiser: &OwnedUserId,
         title: &str,
-        is_town_hall: bool,
-        class: Option<String>,
+        options: RoomOptions,
     ) -> Result<OwnedRoomId, Refusal> {
         let mut room = NewRoom::new(organiser.clone(), self.settings.room_version.clone());
         let user = organiser.to_string();
+        let chosen = options.class;
         let read = self.engine.read(move |reader| {
-            Ok((member_details(reader, &user)?, direct_room_class(reader, class.as_deref(), &[user])?))
+            let profile = member_details(reader, &user)?;
+            let class = direct_room_class(reader, chosen.as_deref(), &[user])?;
+            if let Some(stored) = reader.classes()?.iter().find(|stored| Some(&stored.id) == class.as_ref()) {
+                check_class_allows_calls(&stored.class)?;
+            }
+            Ok((profile, class))
         });
         (room.creator_profile, room.class) = read.await?;
         room.name = Some(title.to_owned());
@@ -53,10 +78,21 @@ impl Meetings {
             ("m.room.encryption", json!({ "algorithm": "m.megolm.v1.aes-sha2" })),
             ("m.room.join_rules", json!({ "join_rule": "knock" })),
             ("m.room.history_visibility", json!({ "history_visibility": "joined" })),
-            (RULES_EVENT, json!({ "mode": if is_town_hall { "presenters" } else { "open" } })),
+            (RULES_EVENT, json!({ "mode": if options.town_hall { "presenters" } else { "open" } })),
         ] {
             room.initial_state.push((event_type.to_owned(), String::new(), raw(&content)?));
         }
+        if options.telephones {
+            room.initial_state.push((
+                TELEPHONES_EVENT.to_owned(),
+                String::new(),
+                raw(&json!({ "allowed": true }))?,
+            ));
+        }
+        if options.unlisted {
+            room.creation_content.insert("io.alphorn.phone_call".to_owned(), true.into());
+        }
+
         let events = json!({
             "m.room.encryption": 100,
             "m.room.history_visibility": 100,

@@ -1,6 +1,6 @@
 //! The meeting service: what endpoints, followers and alerts share, and the links.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use alphorn_engine::{Engine, ReadError, member_details};
 use alphorn_mail::Mailer;
@@ -8,6 +8,8 @@ use alphorn_model::meeting::Meeting;
 use alphorn_model::{Refusal, RoomVersionId, TimestampMs};
 use alphorn_store::Reader;
 use hmac::{Hmac, Mac as _};
+use schemars::JsonSchema;
+use serde::Serialize;
 use sha2::Sha256;
 use subtle::ConstantTimeEq as _;
 
@@ -17,6 +19,15 @@ use crate::queries::Queries as _;
 const ID_CHARS: usize = 16;
 const SECRET_CHARS: usize = 20;
 
+/// What the phone system offers.
+#[derive(Default, Serialize, JsonSchema)]
+pub struct Telephony {
+    /// Whether telephones can take part in calls.
+    pub available: bool,
+    /// The number at which people dial in.
+    pub dial_in_number: Option<String>,
+}
+
 pub(crate) struct Settings {
     /// The URL at which people reach this server, without trailing slash. Empty if it is not configured.
     pub(crate) base_url: String,
@@ -24,6 +35,7 @@ pub(crate) struct Settings {
     /// The same on all nodes, and not on the log.
     pub(crate) key: Hmac<Sha256>,
     pub(crate) mailer: Option<Mailer>,
+    pub(crate) phone_system: OnceLock<Box<dyn Fn() -> Telephony + Send + Sync>>,
 }
 
 /// The meeting service. Cheap to clone.
@@ -51,7 +63,7 @@ impl Meetings {
     }
 
     /// Returns the id of the meeting that is created for a request or an occasion.
-    pub(crate) fn id_for(&self, occasion: &str) -> String {
+    pub fn id_for(&self, occasion: &str) -> String {
         self.derive(&format!("id {occasion}"), ID_CHARS)
     }
 
@@ -83,8 +95,8 @@ impl Meetings {
             }
             let wanted = id.clone();
             let meeting = self.engine.read(move |reader| Ok(reader.meeting(&wanted)?)).await?;
-            if let Some(meeting) =
-                meeting.filter(|it| self.code(&id, it).as_bytes().ct_eq(code.as_bytes()).into())
+            if let Some(meeting) = meeting
+                .filter(|it| !it.unlisted && self.code(&id, it).as_bytes().ct_eq(code.as_bytes()).into())
             {
                 return Ok((id, meeting));
             }

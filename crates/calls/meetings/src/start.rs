@@ -1,6 +1,6 @@
 //! Starts the meeting service and its followers.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use alphorn_engine::{Engine, budget::Rate};
 use alphorn_host::identity::SigningKey;
@@ -51,6 +51,7 @@ pub fn start(node: &Node, key: &SigningKey) -> anyhow::Result<Meetings> {
         room_version: config.rooms.default_version.as_str().try_into()?,
         key: Hmac::new(&secret.into()),
         mailer: alphorn_mail::start::mailer(config)?,
+        phone_system: OnceLock::new(),
     };
     let meetings = Meetings { engine: engine.clone(), settings: Arc::new(settings) };
     let arrivals = trigger(engine, |fact| matches!(fact, Fact::Account(AccountFact::Confined { .. })));

@@ -10,10 +10,11 @@ use serde::Serialize;
 
 use crate::changes::{INVITEES_MAX, MEETINGS_MAX};
 use crate::dates::{SeriesDate, coming_dates};
-use crate::entry::Door;
+use crate::door::Door;
 use crate::queries::Queries as _;
 use crate::schedule::Occurrence;
 use crate::service::{Meetings, name_of};
+use crate::telephones::{DialIn, TelephoneAccess};
 
 /// A meeting in a list.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -54,6 +55,8 @@ pub(crate) struct MeetingDetails {
     meeting: MeetingSummary,
     is_host: bool,
     door: Door,
+    telephones: TelephoneAccess,
+    dial_in: Option<DialIn>,
     language: Language,
     title_in_subject: bool,
     /// The coming dates of a series.
@@ -104,6 +107,8 @@ impl Meetings {
             let mails = if is_host { reader.unsent_mails(&id, 2 * INVITEES_MAX)? } else { Vec::new() };
             let unsent = refused.into_iter().map(|(invitee, reason)| (invitee, Some(reason))).chain(mails);
             Ok(MeetingDetails {
+                telephones: service.telephone_access(reader, &meeting)?,
+                dial_in: service.dial_in(reader, &id, &meeting)?,
                 meeting: service.summary(reader, id, &meeting)?,
                 is_host,
                 door: Door::of(reader, &meeting, service.engine.now_ms())?,

@@ -13,6 +13,6 @@ pub(crate) struct TrackId(pub(crate) u64);
 pub(crate) struct ConnectionId(pub(crate) u64);
 
 impl ConnectionId {
-    /// The connection of participants who are connected to another node. It does not exist here.
-    pub(crate) const ELSEWHERE: Self = Self(0);
+    /// Stands for the connection of internal participants, and of those on other nodes.
+    pub(crate) const NONE: Self = Self(0);
 }

@@ -33,5 +33,8 @@ pub use join_request::{BadJoinRequest, parse_join_request};
 pub use relay::{ClusterSettings, NodeContact};
 pub use route::Route;
 pub use settings::{Certificate, SendDatagram, Settings};
-pub use sfu::{Join, JoinError, Output, Sfu, Statistics, Voice, refusal};
+pub use sfu::{
+    InternalClient, InternalStatus, Join, JoinError, Output, ReceivedFrame, SentFrame, Sfu, Statistics,
+    Voice, refusal,
+};
 pub use stun::local_fragment;

@@ -1,8 +1,10 @@
 //! Detects speakers by the audio level in each voice packet (RFC 6464).
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use str0m::media::Mid;
+
+use crate::ids::TrackId;
 
 /// The minimum level of speech, in decibels relative to the maximum.
 const VOICE_DB: i8 = -40;
@@ -77,6 +79,39 @@ impl LoudestVoice {
     }
 }
 
+/// The time in which a peak fades by one decibel.
+const FADING_TIME: Duration = Duration::from_millis(50);
+
+/// Returns when a peak will have faded to nothing. Of two peaks, the one with the later time is louder.
+pub(crate) fn fades_at(level_db: Option<i8>, now: Instant) -> Instant {
+    now + FADING_TIME * u32::from(level_db.unwrap_or(VOICE_DB).min(0).abs_diff(i8::MIN))
+}
+
+/// Selects the three voices that an internal participant mixes.
+#[derive(Default)]
+pub(crate) struct LoudestVoices {
+    /// The results of [`fades_at`], the quietest first.
+    peaks: [Option<(Instant, TrackId)>; 3],
+}
+
+impl LoudestVoices {
+    /// Another voice has to be three decibels louder than the one that it replaces.
+    const LEAD: Duration = FADING_TIME.saturating_mul(3);
+
+    /// Returns whether to forward a packet of a track.
+    pub(crate) fn admit(&mut self, track: TrackId, fades_at: Instant) -> bool {
+        let own = self.peaks.iter().position(|peak| matches!(peak, Some((_, known)) if *known == track));
+        if own.is_none() && self.peaks[0].is_some_and(|(quietest, _)| fades_at < quietest + Self::LEAD) {
+            return false;
+        }
+
+        let peak = &mut self.peaks[own.unwrap_or(0)];
+        *peak = Some((fades_at, track)).max(*peak);
+        self.peaks.sort_unstable();
+        true
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -105,7 +140,7 @@ mod tests {
             (500, "a", -20, true),
             (520, "b", -80, false),
         ] {
-            let now = start + std::time::Duration::from_millis(ms);
+            let now = start + Duration::from_millis(ms);
             assert_eq!(voice.admit(section.into(), Some(level_db), now), is_forwarded, "after {ms} ms");
         }
     }

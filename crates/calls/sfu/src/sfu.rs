@@ -1,6 +1,7 @@
 //! The state machine of all calls: conferences, participants, tracks and connections.
 
 mod drain;
+mod internal;
 mod layer_choice;
 mod line_quality;
 mod media;
@@ -35,6 +36,7 @@ use line_quality::LineQuality;
 use track::{Origin, Subscription, Track};
 use voices::Turn;
 
+pub use internal::{InternalClient, InternalStatus, ReceivedFrame, SentFrame};
 pub use membership::{Join, JoinError, refusal};
 pub use voices::Voice;
 
@@ -157,6 +159,8 @@ pub struct Sfu {
     drained_at: Option<Instant>,
     conferences: HashMap<String, Conference>,
     participants: HashMap<ParticipantId, Participant>,
+    /// The participants within this program, by their conference.
+    internals: HashMap<String, Vec<internal::Internal>>,
     tracks: HashMap<TrackId, Track>,
     track_sids: HashMap<String, TrackId>,
     /// The tracks of other nodes.
@@ -201,6 +205,7 @@ impl Sfu {
             drained_at: None,
             conferences: HashMap::new(),
             participants: HashMap::new(),
+            internals: HashMap::new(),
             tracks: HashMap::new(),
             track_sids: HashMap::new(),
             origins: HashMap::new(),
@@ -235,7 +240,7 @@ impl Sfu {
     #[must_use]
     pub fn deadline(&self) -> Option<Instant> {
         let link = self.links.values().map(Link::deadline).min();
-        if self.connections.is_empty() {
+        if self.connections.is_empty() && self.internals.is_empty() {
             return link;
         }
         let connection = self.deadlines.first().map(|(deadline, _)| *deadline);
@@ -357,6 +362,7 @@ impl Sfu {
 
     fn tick(&mut self, now: Instant) {
         self.settle(now);
+        self.update_internals();
         self.drain_some(now);
         self.check_turns();
         if self.ticks.is_multiple_of(2) {
@@ -450,9 +456,9 @@ impl Sfu {
         }
     }
 
-    /// Sends a message to a participant of this node. Others receive messages from their own node.
+    /// Sends a message to a client of this node. Others receive messages from their own node.
     fn signal(&mut self, participant: ParticipantId, response: Response) {
-        if self.participants.get(&participant).is_some_and(|participant| participant.home.is_some()) {
+        if self.participants.get(&participant).is_some_and(|participant| !participant.has_connection()) {
             return;
         }
         let message = SignalResponse { message: Some(response) }.encode_to_vec();

@@ -57,6 +57,7 @@ impl Line {
         let is_own = self.settings.alarm_numbers.iter().any(|alarm| alarm.number == number);
         self.numbers.contains(number)
             && !is_own
+            && self.settings.dial_in() != Some(number)
             && !self.excluded.contains(number)
             && !is_emergency_number(number, country_code, &self.settings.outside_prefix)
     }
@@ -100,7 +101,13 @@ impl Sip {
         self.current().ok_or_else(|| unavailable("the phone system was removed"))
     }
 
-    pub(super) async fn dial(&self, to: Dialling<'_>) -> Result<SipCall, ProviderError> {
+    /// Returns true if it may call a number.
+    pub fn allows(&self, number: &str) -> bool {
+        self.current().is_some_and(|line| line.allows(number, self.country_code))
+    }
+
+    /// Calls a number, which the caller has checked.
+    pub async fn dial(&self, to: Dialling<'_>) -> Result<SipCall, ProviderError> {
         let line = self.line()?;
         let plus =
             Some(line.settings.outside_prefix.as_str()).filter(|digits| !digits.is_empty()).unwrap_or("+");
@@ -131,7 +138,7 @@ pub struct SipCall {
     call: Call,
     ring_time: Duration,
     /// Whether a key counts only from the next word on.
-    pub(super) ignores_early_keys: bool,
+    ignores_early_keys: bool,
 }
 
 impl SipCall {
@@ -141,9 +148,24 @@ impl SipCall {
         Ok(Self { call, ring_time: Duration::ZERO, ignores_early_keys: false })
     }
 
+    /// Returns the call itself, with its events and its sound.
+    pub const fn session(&mut self) -> &mut Call {
+        &mut self.call
+    }
+
+    /// Ignores the keys before the next word, such as the second one of a double press.
+    pub const fn ignore_early_keys(&mut self) {
+        self.ignores_early_keys = true;
+    }
+
+    /// Starts a recording instead of the current one, or with `None` only stops that.
+    pub fn play(&self, recording: Option<&Recording>) {
+        let _playback = self.call.play(recording.map(Recording::samples).unwrap_or_default());
+    }
+
     /// Waits in silence for a key.
     pub async fn listen(&mut self, time_max: Duration) -> Reaction {
-        let _silence = self.call.play(axum::body::Bytes::new());
+        self.play(None);
         self.next_reaction(Instant::now() + time_max).await
     }
 
@@ -182,7 +204,8 @@ impl SipCall {
         words
     }
 
-    pub(super) async fn wait_for_pickup(
+    /// [`Reaction::Silence`] means that somebody listens.
+    pub async fn wait_for_pickup(
         &mut self,
         mut ringing: Option<oneshot::Sender<()>>,
     ) -> Result<Reaction, ProviderError> {

@@ -13,7 +13,11 @@ use crate::phone_numbers::{is_number_prefix, parse_range};
 
 const RANGES_MAX: usize = 100;
 const ALARM_NUMBERS_MAX: usize = 20;
+const NUMBER_CHARS_MAX: usize = 20;
 const PIN_DIGITS: RangeInclusive<usize> = 4..=12;
+
+/// The default of the configuration, which applies without a number of lines.
+const ASSUMED_LINES: usize = 10;
 
 /// A phone system that is connected by SIP.
 #[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
@@ -55,6 +59,10 @@ pub struct SipSettings {
     pub call_back: bool,
     /// The numbers that raise an alert when they are dialled.
     pub alarm_numbers: Vec<AlarmNumber>,
+    /// Most telephones in meetings and calls, from 0 to 100, in addition to `lines`. At first 0. Null keeps the stored number.
+    pub conference_lines: Option<usize>,
+    /// The number at which people dial in to meetings. Null keeps the stored one, and an empty text removes it.
+    pub dial_in_number: Option<String>,
 }
 
 /// A number that raises an alert.
@@ -131,7 +139,7 @@ impl SipSettings {
             &mut self.public_ip,
             &mut self.media_ports,
         ];
-        for text in single.into_iter().chain(&mut self.prefixes) {
+        for text in single.into_iter().chain(&mut self.prefixes).chain(&mut self.dial_in_number) {
             text.retain(|character| !character.is_whitespace());
         }
         self.account()?;
@@ -174,8 +182,42 @@ impl SipSettings {
         )?;
         check_range("the number of lines", self.lines.unwrap_or(1), 1..=100)?;
         check_numbers(&mut self.excluded)?;
+        self.check_conferences()?;
         self.check_incoming()?;
         Ok(self)
+    }
+
+    fn check_conferences(&self) -> Result<(), Refusal> {
+        check_range("the number of lines for conferences", self.conference_lines.unwrap_or(0), 0..=100)?;
+
+        // Each call has a port, so with too few, conferences would take those of alerts.
+        let needed = self.conference_lines.unwrap_or(0) + self.lines.unwrap_or(ASSUMED_LINES);
+        ensure(
+            !self.has_conferences()
+                || parse_ports(&self.media_ports).is_none_or(|ports| ports.len() >= needed),
+            format!("the lines of alerts and conferences need at least {needed} ports for speech"),
+        )?;
+
+        let number = self.dial_in_number.as_deref().unwrap_or_default();
+        let is_number = number.bytes().all(|byte| byte.is_ascii_digit() || b"+*".contains(&byte));
+        ensure(
+            is_number && number.len() <= NUMBER_CHARS_MAX,
+            "write the dial-in number like 4998 or +41445550100",
+        )?;
+
+        let is_alarm =
+            self.dial_in().is_some() && self.alarm_numbers.iter().any(|alarm| alarm.number.trim() == number);
+        ensure(!is_alarm || number == self.user, "the dial-in number is an alarm number: choose another one")
+    }
+
+    /// Returns true if telephones can take part in calls.
+    pub fn has_conferences(&self) -> bool {
+        self.conference_lines.is_some_and(|lines| lines > 0)
+    }
+
+    /// Returns the dial-in number, if it works.
+    pub fn dial_in(&self) -> Option<&str> {
+        self.dial_in_number.as_deref().filter(|number| !number.is_empty() && self.has_conferences())
     }
 
     fn check_incoming(&mut self) -> Result<(), Refusal> {
@@ -202,7 +244,7 @@ impl SipSettings {
 
     /// Returns true if anybody can call this server.
     pub fn takes_calls(&self) -> bool {
-        self.call_back || !self.alarm_numbers.is_empty()
+        self.call_back || !self.alarm_numbers.is_empty() || self.dial_in().is_some()
     }
 
     pub(super) fn account(&self) -> Result<SipAccount, Refusal> {

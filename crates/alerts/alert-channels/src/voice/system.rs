@@ -63,7 +63,7 @@ impl Call {
     /// Ignores the keys before the next word, such as the second one of a double press. Only SIP can tell that.
     pub const fn ignore_early_keys(&mut self) {
         if let Self::Sip(call) = self {
-            call.ignores_early_keys = true;
+            call.ignore_early_keys();
         }
     }
 
@@ -89,9 +89,7 @@ impl PhoneSystem {
             Self::Asterisk(system, numbers) => {
                 numbers.contains(number) && !is_emergency_number(number, system.settings.country_code, "")
             }
-            Self::Sip(system) => {
-                system.current().is_some_and(|line| line.allows(number, system.country_code))
-            }
+            Self::Sip(system) => system.allows(number),
         }
     }
 

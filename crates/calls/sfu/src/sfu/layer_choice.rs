@@ -125,6 +125,9 @@ impl Sfu {
             let watched = subscriptions.filter(|subscription| !subscription.is_hidden || !track.is_video());
             let layer = watched.map(|subscription| subscription.wanted_layer(&track.info)).max();
             let layer = layer.max(track.nodes.values().max().map(|layers| layers.saturating_sub(1)));
+            let publisher = self.participants.get(&track.publisher);
+            let has_internals = publisher.is_some_and(|it| self.internals.contains_key(&it.conference));
+            let layer = layer.max((has_internals && !track.is_video()).then_some(0));
             let before = track.requested_layer;
             if layer == before || (layer < before && !may_reduce) {
                 continue;

@@ -10,7 +10,7 @@ use str0m::channel::ChannelData;
 use str0m::media::KeyframeRequest;
 use str0m::rtp::{RtpPacket, Ssrc};
 
-use super::{ConnectionId, Participant, ParticipantId, Sfu, TrackId};
+use super::{ConnectionId, Participant, ParticipantId, Sfu, TrackId, internal};
 use crate::codec::{self, Forwarded};
 use crate::connection::{Delivery, Source};
 use crate::media_packet::MediaPacket;
@@ -84,6 +84,12 @@ impl Sfu {
                 link.send_media(id.0, &packet, &mut self.datagrams);
                 self.statistics.packets_sent_to_nodes += 1;
             }
+        }
+        if !track.is_video()
+            && let Some(publisher) = self.participants.get(&track.publisher)
+            && let Some(internals) = self.internals.get_mut(&publisher.conference)
+        {
+            internal::deliver(internals, (track.publisher, &publisher.join.identity), id, &packet, now);
         }
         let Some((codec, _)) = codec::find(&track.info.mime_type) else { return };
         let forwarded = Arc::new(Forwarded::new(packet, codec));

@@ -129,11 +129,8 @@ impl Sfu {
         if join.is_external { self.check_external_places(&join.conference) } else { Ok(()) }
     }
 
-    /// Adds a participant, and queues their first messages.
-    ///
-    /// # Errors
-    /// If a limit is reached.
-    pub fn join(&mut self, now: Instant, mut join: Join) -> Result<ParticipantId, JoinError> {
+    /// Checks the limits, and removes an earlier participant with the same identity. Returns the new one, without connections.
+    pub(super) fn admit(&mut self, mut join: Join) -> Result<Participant, JoinError> {
         let same = self.find_identity(&join.conference, &join.identity);
         join.is_listener |= join.may_listen && self.check_places(&join, same).is_err();
         join.can_publish &= !join.is_listener;
@@ -152,31 +149,42 @@ impl Sfu {
             joined_at_ms = joined_at_ms.max(self.participants[&former].joined_at_ms.saturating_add(1));
             self.remove(former, DisconnectReason::DuplicateIdentity, LeaveAction::Disconnect);
         }
-        let id = ParticipantId(self.new_id());
-        let size = self.conferences.get(&join.conference).map_or(0, |call| call.participants.len());
-        let is_paced = size < PACED_PARTICIPANTS_MAX && !join.is_listener;
-        let publisher = self.connect(id, is_paced, now);
-        let subscriber = if join.one_connection { publisher } else { self.connect(id, is_paced, now) };
-        let (offer, tracks) = (join.offer.take(), std::mem::take(&mut join.tracks));
-        let sid = format!("PA_{}", self.random_text(12));
-        let participant = Participant {
-            sid,
+        Ok(Participant {
+            sid: format!("PA_{}", self.random_text(12)),
             conference: join.conference.clone(),
             home: None,
             join,
             joined_at_ms,
             version: 1,
             is_active: false,
-            publisher,
-            subscriber,
+            publisher: ConnectionId::NONE,
+            subscriber: ConnectionId::NONE,
             tracks: Vec::new(),
             subscriptions: BTreeMap::new(),
             offer_requested: None,
             data_budget: DATA_BUDGET,
             line: LineQuality::default(),
             turn: Turn::Idle,
-        };
-        self.add_participant(id, participant);
+        })
+    }
+
+    /// Adds a participant, and queues their first messages.
+    ///
+    /// # Errors
+    /// If a limit is reached.
+    pub fn join(&mut self, now: Instant, mut join: Join) -> Result<ParticipantId, JoinError> {
+        let offer = join.offer.take();
+        let tracks = std::mem::take(&mut join.tracks);
+        let participant = self.admit(join)?;
+
+        let id = ParticipantId(self.new_id());
+        let size = self.conferences.get(&participant.conference).map_or(0, |call| call.participants.len());
+        let is_paced = size < PACED_PARTICIPANTS_MAX && !participant.join.is_listener;
+        let publisher = self.connect(id, is_paced, now);
+        let subscriber =
+            if participant.join.one_connection { publisher } else { self.connect(id, is_paced, now) };
+        self.add_participant(id, Participant { publisher, subscriber, ..participant });
+
         self.subscribe_to_all(id);
         self.welcome(id);
         for track in tracks {
@@ -361,6 +369,7 @@ impl Sfu {
         }
         let Some(mut participant) = self.participants.remove(&id) else { return };
         self.unsettled.remove(&id);
+        self.forget_internal(&participant.conference, id);
         for track in participant.subscriptions.keys() {
             if let Some(track) = self.tracks.get_mut(track) {
                 track.outlets.retain(|(connection, _)| *connection != participant.subscriber);

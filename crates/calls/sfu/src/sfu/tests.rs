@@ -1,6 +1,7 @@
 //! Whole calls in memory, without sockets and faster than real time.
 
 mod client;
+mod internal;
 mod limits;
 mod nodes;
 mod order;

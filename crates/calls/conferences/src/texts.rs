@@ -1,0 +1,3 @@
+//! What telephones hear, in the languages of the web client.
+
+alphorn_texts::fields!(Texts);
