@@ -9,6 +9,7 @@ use alphorn_appservices::start::Appservices;
 use alphorn_backup::Backups;
 use alphorn_client_calls::Calls;
 use alphorn_cluster::{Trimmer, replicate_ephemeral};
+use alphorn_conferences::Conferences;
 use alphorn_config::{Environment, Schema, SectionType};
 use alphorn_engine::{DeleteBlob, Engine, budget::Rate, supervise};
 use alphorn_evidence::start::EvidenceHandle;
@@ -55,6 +56,7 @@ pub(crate) const TABLES: &[&dyn TableSet] = &[
     &alphorn_approvals::ApprovalTables,
     &alphorn_archive_tables::ArchiveTables,
     &alphorn_cases::CaseTables,
+    &alphorn_conferences::ConferenceTables,
     &alphorn_evidence::EvidenceTables,
     &alphorn_holds::HoldTables,
 ];
@@ -64,6 +66,7 @@ pub(crate) const RATES: &[&[(&str, Rate)]] = &[
     &alphorn_alerts::start::RATES,
     &alphorn_appservices::start::RATES,
     &alphorn_client_calls::start::RATES,
+    &alphorn_conferences::start::RATES,
     &alphorn_directory::start::RATES,
     &alphorn_federation::start::RATES,
     &alphorn_hooks::start::RATES,
@@ -88,6 +91,7 @@ pub(crate) struct Features {
     pub(crate) backups: Backups,
     pub(crate) calls: Option<Calls>,
     pub(crate) checks: CheckList,
+    pub(crate) conferences: Arc<Conferences>,
     pub(crate) drills: Drills,
     /// Notified when a self-drill drains this node.
     pub(crate) drain: Arc<Notify>,
@@ -129,6 +133,7 @@ impl Features {
         let room_journal = alphorn_room_journal::start::start(node, Arc::new(alerts.clone()));
         let appservices = Appservices::start(node).await?;
         let calls = alphorn_client_calls::start::start(node, key);
+        let conferences = alphorn_conferences::start::start(node, &alerts, calls.clone());
         let host =
             DrillHost { alerts: alerts.clone(), language: node.config.section::<AlertsConfig>().language };
         let counted = calls.clone();
@@ -151,6 +156,7 @@ impl Features {
             backups,
             calls,
             checks,
+            conferences,
             drills,
             drain,
             evidence,

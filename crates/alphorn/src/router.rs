@@ -65,6 +65,7 @@ pub(crate) fn router(
         alphorn_backup::routes(features.backups.clone()),
         alphorn_cases::routes(Arc::new(features.room_journal.clone())),
         alphorn_client_calls::routes(features.calls.clone()),
+        alphorn_conferences::routes(Arc::clone(&features.conferences)),
         alphorn_directory::start::start(node, &app)?,
         features.evidence.clone().routes(&app),
         alphorn_holds::routes(Arc::clone(&node.media)),

@@ -142,6 +142,7 @@ async fn serve(
         cluster: backend.cluster.clone(),
         members: members.clone(),
         trusted_authorities: alphorn_federation::config::trusted_authorities(config)?,
+        tls: prepared.certificates.tls_config()?,
     };
     let features = Features::start(&node, key, Arc::clone(federation), environment).await?;
     alphorn_monitoring::doctor::add(&node, &monitor);

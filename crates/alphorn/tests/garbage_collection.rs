@@ -7,7 +7,7 @@ use std::sync::Arc;
 use alphorn_client_media::{GarbageReport, collect_garbage_in_shard};
 use alphorn_engine::budget::WriteBudget;
 use alphorn_engine::{Dependencies, Engine, Notifier, PasswordCost};
-use alphorn_log::EmbeddedLog;
+use alphorn_log::{EmbeddedLog, Log, LogError, Outcome};
 use alphorn_media::{BlobKey, ContentInfo, MediaConfig, MediaRepository, storage::Storage};
 use alphorn_model::{Aggregate, Clock, Fact, SystemClock, SystemEntropy, UserId, fact::MediaFact};
 use alphorn_store::Store;
@@ -23,7 +23,20 @@ impl Clock for ClockAhead {
     }
 }
 
-fn open(folder: &std::path::Path, clock: Arc<dyn Clock>) -> Engine {
+/// The log of a node that is cut off.
+struct CutOffLog;
+
+impl Log for CutOffLog {
+    fn append(&self, _: Arc<alphorn_model::Record>) -> futures_util::future::BoxFuture<'static, Outcome> {
+        Box::pin(std::future::ready(Outcome::NotCommitted(LogError::NoQuorum)))
+    }
+
+    fn is_behind(&self) -> bool {
+        true
+    }
+}
+
+fn open(folder: &std::path::Path, clock: Arc<dyn Clock>, other_log: Option<Arc<dyn Log>>) -> Engine {
     let notifier = Arc::new(Notifier::default());
     alphorn_store::register_table_sets(&[]);
     let (store, writer) = Store::open(&folder.join("db"), false, Arc::<Notifier>::clone(&notifier)).unwrap();
@@ -31,7 +44,7 @@ fn open(folder: &std::path::Path, clock: Arc<dyn Clock>) -> Engine {
     let name = alphorn_model::ServerName::parse("here.test").unwrap();
     Engine::new(Dependencies {
         store,
-        log: Arc::new(log),
+        log: other_log.unwrap_or(Arc::new(log)),
         signer: Arc::new(alphorn_domain::Signer::from_seed(name, "1", &[7; 32]).unwrap()),
         clock,
         entropy: Arc::new(SystemEntropy),
@@ -74,7 +87,7 @@ async fn only_old_files_without_a_record_are_deleted() {
     };
     let (used, orphan, removed) = (key(1), key(2), key(3));
     let other_shard = BlobKey::from_random([0x5b; 16]);
-    let today = open(folder.path(), Arc::new(ClockAhead(0)));
+    let today = open(folder.path(), Arc::new(ClockAhead(0)), None);
     for (id, key) in [("used", &used), ("removed", &removed)] {
         let stored = put(&media, key).await;
         today.append_facts(Aggregate::Media(id.to_owned()), vec![uploaded(key, &stored)]).await.unwrap();
@@ -91,7 +104,11 @@ async fn only_old_files_without_a_record_are_deleted() {
     assert_eq!(report, GarbageReport { examined: 3, deleted: 0 });
 
     drop(today);
-    let later = open(folder.path(), Arc::new(ClockAhead(2)));
+    let cut_off = open(folder.path(), Arc::new(ClockAhead(2)), Some(Arc::new(CutOffLog)));
+    assert_eq!(collect_garbage_in_shard(&cut_off, &media, 0x5a).await.unwrap().deleted, 0);
+
+    drop(cut_off);
+    let later = open(folder.path(), Arc::new(ClockAhead(2)), None);
     let report = collect_garbage_in_shard(&later, &media, 0x5a).await.unwrap();
     assert_eq!(report, GarbageReport { examined: 3, deleted: 2 });
     assert!(exists(&media, &used).await);

@@ -11,7 +11,7 @@ use serde_json::json;
 
 use super::{
     check_ins,
-    deliveries::{self, ALL_CHANNELS, MEETING_CHANNELS, Selection},
+    deliveries::{self, ALL_CHANNELS, Selection, meeting_channels},
     recipients::{self, Recipient},
     state::{self, Alert},
     webhooks::publish,
@@ -61,8 +61,8 @@ pub(super) fn count_answer(
             deliveries::cancel_one(write, id, notice, user)?;
         }
         deliveries::queue_one(write, &alert, Notice::Confirmation, Channel::Chat, user)?;
-        for channel in
-            MEETING_CHANNELS.into_iter().filter(|_| alert.meeting.is_some() && before.answer.is_none())
+        for &channel in
+            meeting_channels(&alert).iter().filter(|_| alert.meeting.is_some() && before.answer.is_none())
         {
             deliveries::queue_one(write, &alert, Notice::Meeting, channel, user)?;
         }

@@ -12,7 +12,7 @@ use serde_json::json;
 use super::{
     answers::{count_answer, follow_demand},
     check_ins,
-    deliveries::{self, ALL_CHANNELS, MEETING_CHANNELS, Selection},
+    deliveries::{self, ALL_CHANNELS, Selection, meeting_channels},
     follow_ups, providers, recipients, replies, sites, sources,
     state::{self, Alert, StoredUpdate},
     webhooks::publish,
@@ -45,7 +45,7 @@ pub(crate) fn apply_alert(write: &Write<'_>, fact: &AlertFact) -> Result<()> {
         }
         (AlertFact::MeetingOpened { meeting }, Some(mut alert)) if alert.meeting.is_none() => {
             alert.meeting = Some((meeting.clone(), 0));
-            for channel in MEETING_CHANNELS {
+            for &channel in meeting_channels(&alert) {
                 deliveries::queue(write, &alert, Notice::Meeting, channel, Selection::Answered)?;
             }
             alert

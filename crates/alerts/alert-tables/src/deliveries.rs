@@ -22,7 +22,14 @@ use super::state::AlertQueries as _;
 
 pub(super) const ALL_CHANNELS: &[Channel] = &[Channel::Chat, Channel::Email, Channel::Sms, Channel::Voice];
 
-pub(super) const MEETING_CHANNELS: [Channel; 2] = [Channel::Chat, Channel::Sms];
+/// The channels for the link of a meeting. One that opens by itself uses SMS only if its alert does.
+pub(super) fn meeting_channels(alert: &Alert) -> &'static [Channel] {
+    if alert.plan.conference && !alert.plan.uses(Channel::Sms) {
+        &[Channel::Chat]
+    } else {
+        &[Channel::Chat, Channel::Sms]
+    }
+}
 
 /// Most alerts of one rank that take turns.
 const TURNS_MAX: usize = 16;

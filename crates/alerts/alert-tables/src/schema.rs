@@ -4,8 +4,8 @@ use alphorn_store::Schema;
 
 pub(crate) const SCHEMA: Schema = Schema {
     tables: TABLES,
-    with_row_id: &["alerts", "alert_recordings"],
-    personal: &["alert_contacts", "alert_roles", "rota_feeds"],
+    with_row_id: &["alerts", "alert_recordings", "folder_items"],
+    personal: &["alert_contacts", "alert_roles", "folder_copies", "rota_feeds"],
     indexes: INDEXES,
 };
 
@@ -22,6 +22,11 @@ const TABLES: &[(&str, &str)] = &[
         "alert TEXT NOT NULL, user TEXT NOT NULL, pos INTEGER NOT NULL, handle TEXT NOT NULL, \
          stage INTEGER NOT NULL DEFAULT 0, choice INTEGER NOT NULL DEFAULT 0, tried INTEGER NOT NULL DEFAULT 1, \
          remote INTEGER NOT NULL, changed INTEGER, recipient TEXT NOT NULL, PRIMARY KEY (alert, user)",
+    ),
+    ("folder_items", "id TEXT PRIMARY KEY, published_at INTEGER NOT NULL, item TEXT NOT NULL"),
+    (
+        "folder_copies",
+        "user TEXT NOT NULL, device TEXT NOT NULL, copy TEXT NOT NULL, PRIMARY KEY (user, device)",
     ),
     // A deleted place has no link. It keeps its row, because boards and reports name it.
     (
@@ -125,6 +130,18 @@ const TABLES: &[(&str, &str)] = &[
         "pos INTEGER PRIMARY KEY, source TEXT NOT NULL, key TEXT NOT NULL, time INTEGER NOT NULL, alert TEXT, \
          active INTEGER NOT NULL, signal TEXT NOT NULL",
     ),
+    (
+        "source_messages",
+        "source TEXT NOT NULL, pos INTEGER NOT NULL, time INTEGER NOT NULL, verdict TEXT NOT NULL, \
+         message TEXT NOT NULL, PRIMARY KEY (source, pos)",
+    ),
+    (
+        "source_rules",
+        "source TEXT NOT NULL, id TEXT NOT NULL, expected_seconds INTEGER, expected_since INTEGER NOT NULL, \
+         rule TEXT NOT NULL, PRIMARY KEY (source, id)",
+    ),
+    // The last recorded routine message of each source. What was reported before it is not the latest state.
+    ("source_routines", "source TEXT PRIMARY KEY, pos INTEGER NOT NULL"),
     (
         "alert_source_usage",
         "channel INTEGER NOT NULL, hour INTEGER NOT NULL, sender TEXT NOT NULL, sent INTEGER NOT NULL, \

@@ -130,6 +130,13 @@ pub(crate) fn apply_setup(write: &Write<'_>, fact: &AlertSetupFact) -> Result<()
         )?,
         AlertSetupFact::PlaceChanged { id, place: None, .. } => write.run("UPDATE alert_places SET deleted = 1, hash = NULL WHERE id = ?1", [id])?,
         AlertSetupFact::PlaceLinked { id, hash } => write.run("UPDATE alert_places SET hash = ?2 WHERE id = ?1", (id, hash))?,
+        AlertSetupFact::FolderChanged { id, item: Some(item) } => write.run("INSERT OR REPLACE INTO folder_items VALUES (?1, ?2, ?3)", (id, write.time, to_json(item)?))?,
+        AlertSetupFact::FolderChanged { id, item: None } => write.run("DELETE FROM folder_items WHERE id = ?1", [id])?,
+        AlertSetupFact::FolderCopied { device, copy } => {
+            let sql = "DELETE FROM folder_copies WHERE user = ?1 AND device NOT IN (SELECT device FROM devices WHERE user = ?1)";
+            write.run(sql, [write.subject])?;
+            write.run("INSERT OR REPLACE INTO folder_copies VALUES (?1, ?2, ?3)", (write.subject, device, to_json(copy)?))?
+        }
         AlertSetupFact::RoomAssigned(room) => write.run(
             "INSERT OR REPLACE INTO alert_rooms SELECT ?1, nid FROM rooms WHERE room_id = ?2",
             (write.subject, room.as_str()),

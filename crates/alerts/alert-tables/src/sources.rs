@@ -12,6 +12,8 @@ use alphorn_store::{
     sql::{self, from_json, to_json},
 };
 
+use crate::source_inbox;
+
 /// How long signals are kept. No repetition looks back further.
 const HISTORY_MS: TimestampMs = 32 * 24 * 3_600_000;
 
@@ -157,6 +159,7 @@ pub(crate) fn apply_source(write: &Write<'_>, fact: &SourceFact) -> Result<()> {
             let sql = "UPDATE alert_signals INDEXED BY alert_signals_active SET active = 0 \
                        WHERE active = 1 AND alert IS NULL AND source = ?1";
             write.run(sql, [subject])?;
+            source_inbox::delete_all(write)?;
             write.run("DELETE FROM alert_sources WHERE id = ?1", [subject])?
         }
         SourceFact::Called {} => write.run(
@@ -187,6 +190,10 @@ pub(crate) fn apply_source(write: &Write<'_>, fact: &SourceFact) -> Result<()> {
         }
         SourceFact::RequestRead(reading) => write
             .run("UPDATE alert_sources SET last_request = ?2 WHERE id = ?1", (subject, to_json(reading)?))?,
+        SourceFact::MessageReceived(message, verdict) => source_inbox::add_message(write, message, verdict)?,
+        SourceFact::RuleSaved(id, rule) => source_inbox::save_rule(write, id, rule)?,
+        SourceFact::RuleDeleted(id) => source_inbox::delete_rule(write, id)?,
+        SourceFact::RoutineReceived(id) => source_inbox::note_routine(write, id)?,
         SourceFact::SignalsAlerted(positions) => {
             let sql = "UPDATE alert_signals SET alert = ?2 WHERE pos = ?1";
             return positions.iter().try_for_each(|position| write.run(sql, (position.0, subject)).map(drop));

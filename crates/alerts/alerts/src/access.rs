@@ -16,7 +16,7 @@ use serde::Serialize;
 use crate::people::{is_active_account, is_member};
 
 /// Most people with roles who are read at once.
-pub(crate) const ROLE_HOLDERS_MAX: usize = 5_000;
+pub const ROLE_HOLDERS_MAX: usize = 5_000;
 
 /// The permissions of one person.
 pub struct Access {
@@ -129,6 +129,11 @@ impl Access {
     /// Those of alerts and of incidents.
     pub const fn can_edit_templates(&self) -> bool {
         self.roles.planner
+    }
+
+    /// Whether the person can change the emergency folder.
+    pub(crate) const fn can_publish(&self) -> bool {
+        self.roles.officer || self.roles.planner || self.is_admin
     }
 
     /// Also those that are not public.

@@ -7,8 +7,8 @@ use alphorn_alert_tables::prelude::*;
 use alphorn_engine::Engine;
 use alphorn_model::form::{check_line, check_range};
 use alphorn_model::{
-    Aggregate, Fact, Position, Refusal,
-    alert::{Answer, AnswerWay},
+    Aggregate, Fact, Position, Refusal, TimestampMs,
+    alert::{Answer, AnswerWay, NEED_HELP},
     fact::AlertProgressFact,
     text::{fold, is_in_word},
 };
@@ -19,6 +19,9 @@ use crate::{
     plan::NOTE_CHARS_MAX,
     principal::Principal,
 };
+
+/// How far a device can be wrong about the server's time.
+const CLOCK_ERROR_MS: TimestampMs = 5_000;
 
 /// Returns the keycap emoji of a digit.
 pub(crate) fn keycap(number: usize) -> String {
@@ -114,6 +117,37 @@ pub(crate) async fn record(
     // Answers have no precondition, so the alert may have ended first.
     let is_late = find().await?.closed_position.is_some_and(|closed| closed < Position::new(seq, 0));
     if is_late { Err(ended()) } else { Ok(()) }
+}
+
+/// Records an answer that has waited on a device, with the time at which it was given. A repetition changes nothing.
+pub(crate) async fn record_late(
+    engine: &Engine,
+    id: &str,
+    user: &str,
+    answer: Answer,
+    given_at: TimestampMs,
+) -> Result<(), Refusal> {
+    let key = (id.to_owned(), user.to_owned());
+    let read = engine.read(move |reader| {
+        Ok(reader.alert(&key.0)?.zip(reader.recipient(&key.0, &key.1)?).ok_or_else(unknown_alert)?)
+    });
+    let (alert, recipient) = read.await?;
+
+    let given_at = given_at.max(alert.raised_at).min(answer.at);
+    let last_at = recipient.last_answer_at.unwrap_or(0);
+    if recipient.answer.as_ref().is_some_and(|last| last.choice == answer.choice) && last_at >= given_at {
+        return Ok(());
+    }
+
+    // In doubt, a call for help stands.
+    let tolerance_ms =
+        if alert.plan.check_in && recipient.choice() == NEED_HELP { 0 } else { CLOCK_ERROR_MS };
+    if last_at > given_at.saturating_add(tolerance_ms) {
+        return Err(conflict("a later answer counts").with("io.alphorn.reason", "superseded"));
+    }
+
+    // Sites and the emergency journal decide by the time which answer counts.
+    record(engine, id, user, Answer { at: given_at.max(last_at + 1), ..answer }, Vec::new()).await
 }
 
 /// Enters the answer of a recipient for them. `how` says how it is known.

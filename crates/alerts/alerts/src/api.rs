@@ -5,6 +5,7 @@ mod boards;
 mod channels;
 mod desktop_calls;
 mod desktops;
+mod folder;
 mod inbox;
 mod lifecycle;
 pub mod meetings;
@@ -40,6 +41,7 @@ fn api(parts: &Parts) -> ApiBuilder {
         desktops::add,
         desktop_calls::add,
         places::add,
+        folder::add,
         readiness::add,
         meetings::add,
     ];

@@ -68,6 +68,7 @@ pub fn call_for_one(
         pronunciations: Vec::new(),
         silent: false,
         incident: None,
+        conference: false,
     }
 }
 

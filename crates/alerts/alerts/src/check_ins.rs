@@ -186,7 +186,9 @@ pub(crate) async fn record_location(
         if !found.plan.check_in || recipient.choice() != NEED_HELP {
             return Err(conflict("you have not answered that you need help").into());
         }
-        Ok(AlertProgressFact::Remarked { alert, user, text })
+        // A device repeats the request until it has a response.
+        let is_news = recipient.remark.as_ref() != Some(&text);
+        Ok(Vec::from_iter(is_news.then_some(AlertProgressFact::Remarked { alert, user, text })))
     });
-    alerts.record(vec![read.await?]).await
+    alerts.record(read.await?).await
 }

@@ -163,6 +163,7 @@ fn trial(plan: Plan, sender: &str) -> Plan {
         lifetime_seconds: TRIAL_SECONDS,
         check_in: false,
         incident: None,
+        conference: false,
         ..plan
     }
 }

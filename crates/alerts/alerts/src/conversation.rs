@@ -20,9 +20,11 @@ use alphorn_model::{
 };
 use alphorn_store::Reader;
 use base64::{Engine as _, engine::general_purpose::STANDARD};
+use parking_lot::Mutex;
 
 use crate::{
     answers,
+    conferences::Offer,
     message::{Line, Message, key_prompts},
     people::Person,
     phone_book::Listeners,
@@ -78,6 +80,8 @@ pub(crate) struct Conversation<'a> {
     listeners: Listeners,
     passages: Vec<Passage>,
     has_key: AtomicBool,
+    /// Whose answer was stored last.
+    answered_by: Mutex<Option<String>>,
 }
 
 impl<'a> Conversation<'a> {
@@ -115,11 +119,30 @@ impl<'a> Conversation<'a> {
 
         let passages = passages(&lines, &message.plan, &words);
         alerts.settings.voice.speech.prepare(&passages);
-        Ok(Self { alerts, alert, message, listeners, passages, has_key: false.into() })
+        Ok(Self {
+            alerts,
+            alert,
+            message,
+            listeners,
+            passages,
+            has_key: false.into(),
+            answered_by: Mutex::default(),
+        })
     }
 
     pub(crate) fn has_key(&self) -> bool {
         self.has_key.load(SeqCst)
+    }
+
+    /// Returns the offer of the alert's conference, if it has one and an answer is stored.
+    pub(crate) fn offer(&self, number: &str, is_dialled: bool) -> Option<Offer> {
+        Some(Offer {
+            recipient: self.answered_by.lock().clone().filter(|_| self.alert.plan.conference)?,
+            alert: self.alert.id.clone(),
+            number: number.to_owned(),
+            language: self.message.plan.language,
+            is_dialled,
+        })
     }
 
     /// What a call that was picked up has proven.
@@ -201,8 +224,10 @@ impl<'a> Conversation<'a> {
         // An answer is confirmed only when it is on the log.
         let answer = Answer { choice, way: AnswerWay::Voice, at: self.alerts.engine.now_ms(), by: None };
         let confirmation = Texts::of(plan.language).labelled(&label, text);
-        let response = match answers::record(&self.alerts.engine, &self.alert.id, user, answer, further).await
-        {
+        let stored = answers::record(&self.alerts.engine, &self.alert.id, user, answer, further).await;
+        *self.answered_by.lock() = stored.is_ok().then(|| user.clone());
+
+        let response = match stored {
             Ok(()) if needs_help => format!("{confirmation}\n{}", HelpTexts::of(plan.language).waiting),
             Ok(()) => confirmation,
             Err(_) => texts.not_recorded.to_owned(),

@@ -44,6 +44,9 @@ const NO_SCREEN_MARK: &str = " no screen";
 pub(crate) fn start(node: &Node, alerts: &Alerts) {
     let hub = Arc::clone(&alerts.desktops);
     alerts.engine.notifier().add_record_hook(move |record| {
+        if let Some((user, _)) = alphorn_engine::call_list::changed_call(record) {
+            hub.wake(user);
+        }
         for fact in &record.facts {
             match (fact, &record.aggregate) {
                 (Fact::AlertProgress(AlertProgressFact::Answered { user, .. }), _)
@@ -86,12 +89,8 @@ pub(crate) fn start(node: &Node, alerts: &Alerts) {
     node.checks.add(check, alerts, check_places);
     let alerts = alerts.clone();
     tokio::spawn(async move {
-        let when_used = async {
-            alerts.desktops.used.notified().await;
-            tokio::join!(announce_alerts(&alerts), share_contacts(&alerts, sender));
-        };
-        // A call can begin just as the first program connects, and is not found afterwards.
-        tokio::join!(calls::follow(&alerts), when_used);
+        alerts.desktops.used.notified().await;
+        tokio::join!(announce_alerts(&alerts), share_contacts(&alerts, sender));
     });
 }
 

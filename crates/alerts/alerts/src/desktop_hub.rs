@@ -47,15 +47,6 @@ pub(crate) enum DesktopStatus {
     NotConnected,
 }
 
-/// A call that rings.
-#[derive(Clone, Serialize, JsonSchema)]
-pub(crate) struct RingingCall {
-    pub(crate) room_id: String,
-    /// The name of the caller.
-    pub(crate) caller: String,
-    pub(crate) started_at: TimestampMs,
-}
-
 #[derive(Default)]
 pub(crate) struct Hub {
     /// By person or place.
@@ -64,8 +55,6 @@ pub(crate) struct Hub {
     contacts: Mutex<HashMap<String, Contact>>,
     /// The contacts of which the other nodes do not know yet.
     pub(crate) unshared: Mutex<HashMap<String, DesktopStatus>>,
-    /// By the person who is called.
-    pub(crate) calls: Mutex<HashMap<String, RingingCall>>,
     /// Whether this node may lack alerts that the others have.
     pub(crate) is_cut_off: AtomicBool,
     pub(crate) used: Notify,

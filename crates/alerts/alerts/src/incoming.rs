@@ -27,13 +27,16 @@ use tokio::{
 };
 
 use self::tally::Tally;
-use crate::{phone_book::PhoneBook, schedule::DAY_MS, service::Alerts};
+use crate::{conferences::DialIn, phone_book::PhoneBook, schedule::DAY_MS, service::Alerts};
 
 /// Most calls at the same time on one node, to alarm numbers and back each.
 const CALLS_MAX: usize = 20;
 const CALL_TIME_MAX: Duration = Duration::from_secs(600);
 const LISTEN_INTERVAL: Duration = Duration::from_secs(2);
 const NUMBER_CHARS_MAX: usize = 20;
+
+/// The key for a conference, if the dial-in number serves alerts too.
+const CONFERENCE_KEY: u8 = 2;
 
 const FORBIDDEN: u16 = 403;
 const BUSY: u16 = 486;
@@ -142,6 +145,16 @@ impl Switchboard {
             self.note_refusal(format!("{number} is not among the callers of {}", alarm.number));
             return call.refuse(FORBIDDEN).await;
         }
+
+        // This server's own number can serve several purposes, between which a menu chooses.
+        let dial_in = settings.dial_in().filter(|own| dialled.contains(&self.normalise(settings, own)));
+        let is_for_alerts = match allowed {
+            Some(alarm) if alarm.number != settings.user => true,
+            _ => dial_in == Some(&settings.user) && (allowed.is_some() || settings.call_back),
+        };
+        if dial_in.is_some() && !is_for_alerts {
+            return self.dial_in(DialIn::Ringing(call), &number);
+        }
         if allowed.is_none() && !settings.call_back {
             return call.refuse(FORBIDDEN).await;
         }
@@ -160,10 +173,18 @@ impl Switchboard {
             if let Err(error) = Box::pin(alarm::take(&self, settings, alarm, &caller, call)).await {
                 self.note_refusal(format!("{} has dialled {}: {error}", caller.number, alarm.number));
             }
+        } else if caller.owners.is_empty() && dial_in.is_some() {
+            self.dial_in(DialIn::Ringing(call), &caller.number);
         } else if caller.owners.is_empty() {
             call.refuse(FORBIDDEN).await;
-        } else if let Err(error) = Box::pin(call_back::take(&self.alerts, &caller, call)).await {
+        } else if let Err(error) = Box::pin(call_back::take(&self, &caller, call, dial_in.is_some())).await {
             tracing::warn!(%error, "could not take a call back");
+        }
+    }
+
+    fn dial_in(&self, call: DialIn, number: &str) {
+        if let Some(conferences) = self.alerts.conferences() {
+            conferences.dial_in(call, number.to_owned());
         }
     }
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use alphorn_alert_tables::prelude::*;
+use alphorn_alert_tables::{Alert, prelude::*};
 use alphorn_model::fact::{Actor, AlertFact, AuditAction};
 use alphorn_model::{Aggregate, Fact, OwnedUserId, Refusal, alert::Ending};
 
@@ -32,13 +32,18 @@ pub(crate) async fn open_for_alert(
     if alert.closure.as_ref().is_some_and(|closure| closure.ending == Ending::Withdrawn) {
         return Err(conflict("the alert is withdrawn"));
     }
-    let (language, title) = (alert.plan.language, &alert.plan.title);
-    let title = if alert.drill { format!("{} · {title}", Texts::of(language).drill) } else { title.clone() };
-    let occasion = format!("alert {}", alert.id);
+    let (occasion, title) = occasion_and_title(&alert);
     let (meeting, link) =
-        alerts.settings.meetings.open_for(&occasion, user, (&title, language), Vec::new()).await?;
+        alerts.settings.meetings.open_for(&occasion, user, (&title, alert.plan.language), Vec::new()).await?;
     send_link(alerts, actor, alert.id, meeting).await?;
     Ok(link)
+}
+
+/// Returns the occasion and the title of the meeting about an alert.
+pub fn occasion_and_title(alert: &Alert) -> (String, String) {
+    let title = &alert.plan.title;
+    let drill = Texts::of(alert.plan.language).drill;
+    (format!("alert {}", alert.id), if alert.drill { format!("{drill} · {title}") } else { title.clone() })
 }
 
 /// Sends the link to the people who answer an alert, if it exists and has no meeting yet.

@@ -96,7 +96,7 @@ pub fn is_member(reader: &Reader<'_>, room: &str, user: &str) -> Result<bool, Re
 }
 
 /// Returns a text of a profile as one short line.
-pub(crate) fn profile_text(reader: &Reader<'_>, user: &str, key: &str) -> Result<Option<String>, ReadError> {
+pub fn profile_text(reader: &Reader<'_>, user: &str, key: &str) -> Result<Option<String>, ReadError> {
     let text: Option<String> =
         reader.profile_field(user, key)?.and_then(|value| serde_json::from_str(value.get()).ok());
     let line = |text: String| text.trim().chars().filter(|c| !c.is_control()).take(FIELD_CHARS_MAX).collect();

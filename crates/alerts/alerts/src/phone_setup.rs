@@ -45,16 +45,22 @@ impl Alerts {
     pub(crate) async fn save_phone_system(
         &self,
         actor: Actor,
-        settings: Option<SipSettings>,
+        mut settings: Option<SipSettings>,
     ) -> Result<(), Refusal> {
         let engine = self.engine.without_fallback();
         engine.check_feature(Feature { level: FOURTH, path: SETTING }).await?;
         let user = actor.user.as_ref().map(ToString::to_string).unwrap_or_default();
         let (mut action, mut sealed) = (AuditAction::new(actor, "alerts.phone_system"), None);
         let before = self.settings.voice.sip.current();
+        if let Some((new, line)) = settings.as_mut().zip(before.as_ref()) {
+            new.conference_lines = new.conference_lines.or(line.settings.conference_lines);
+            new.dial_in_number = new.dial_in_number.take().or_else(|| line.settings.dial_in_number.clone());
+        }
+
         let mut is_changed = true;
         if let Some(mut settings) = settings.map(SipSettings::checked).transpose()? {
             if settings.takes_calls()
+                || settings.has_conferences()
                 || !settings.excluded.is_empty()
                 || !(settings.public_ip.is_empty() && settings.media_ports.is_empty())
             {
@@ -76,6 +82,7 @@ impl Alerts {
             action = action
                 .with("alarm_numbers", alarms)
                 .with("call_back", settings.call_back)
+                .with("conference_lines", settings.conference_lines.unwrap_or(0))
                 .on_target(&settings.address)
                 .with("numbers", [&settings.extensions[..], &settings.prefixes].concat());
             sealed = Some(engine.signer().secrets().seal(

@@ -20,7 +20,7 @@ use alphorn_model::{
 use alphorn_store::Reader;
 use tokio::sync::{Mutex, watch};
 
-use crate::{desktop_hub::Hub, link::LinkKey};
+use crate::{conferences::ConferenceHooks, desktop_hub::Hub, link::LinkKey};
 
 /// The configuration of alerts.
 pub struct Settings {
@@ -56,7 +56,7 @@ pub struct Alerts {
     /// It uses the emergency journal while the log is away.
     pub engine: Engine,
     /// Whether this node takes steps and uses providers.
-    pub(crate) sender: AlertSender,
+    pub sender: AlertSender,
     /// The configuration.
     pub settings: Arc<Settings>,
     /// The user who sends alerts in rooms.
@@ -75,6 +75,8 @@ pub struct Alerts {
     pub(crate) last_time: Arc<Mutex<(Instant, u64)>>,
     /// The desktop programs that are connected.
     pub(crate) desktops: Arc<Hub>,
+    /// The conferences, which start after alerts.
+    pub conferences: Arc<OnceLock<Weak<dyn ConferenceHooks>>>,
     neighbours: Arc<OnceLock<Neighbours>>,
 }
 
@@ -124,6 +126,7 @@ impl Alerts {
             reply_locks: Arc::new(std::array::from_fn(|_| Mutex::default())),
             callback_refused_on: Arc::default(),
             last_time: Arc::new((Instant::now(), engine.now_ms()).into()),
+            conferences: Arc::default(),
             neighbours: Arc::default(),
             desktops: Arc::default(),
             engine,
@@ -138,6 +141,10 @@ impl Alerts {
         let policies = app.sign_in_rules().filter(|rules| rules.has_policies()).map(Arc::downgrade);
         self.neighbours
             .get_or_init(|| Neighbours { federation: app.federation().map(Arc::downgrade), policies });
+    }
+
+    pub(crate) fn conferences(&self) -> Option<Arc<dyn ConferenceHooks>> {
+        self.conferences.get()?.upgrade()
     }
 
     pub(crate) fn is_connected(&self) -> bool {

@@ -43,6 +43,7 @@ fn plan(severity: Severity, language: Language, words: &[&str], wait_seconds: u3
         pronunciations: Vec::new(),
         silent: false,
         incident: None,
+        conference: false,
     }
 }
 

@@ -1,7 +1,7 @@
 //! Incidents and their templates.
 
 use alphorn_alerts::api::{
-    request::{BASE, Request, Session},
+    request::{BASE, Request, Session, Waited},
     text_operation,
 };
 use alphorn_http::{ApiBuilder, Path, Query, Result, openapi::Empty};
@@ -124,9 +124,9 @@ async fn details(
     Ok(incidents::details(&session.principal("alert overview")?, path, query.from).await?)
 }
 
-async fn change(request: Request<(String, String), Empty, IncidentChange>) -> Result<Empty> {
-    let Request { session, path: (id, transaction), body, .. } = request;
-    incidents::change(&session.principal("alert setup")?, id, transaction, body).await?;
+async fn change(request: Request<(String, String), Waited, IncidentChange>) -> Result<Empty> {
+    let Request { session, path: (id, transaction), query, body } = request;
+    incidents::change(&session.principal("alert setup")?, id, transaction, body, query.done_at).await?;
     Ok(Empty {})
 }
 

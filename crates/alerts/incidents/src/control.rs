@@ -79,5 +79,5 @@ async fn incident(engine: &Engine, request: IncidentRequest) -> Result<Value, Re
 
 async fn add(engine: &Engine, change: ChangeOptions, entry: IncidentChange) -> Result<(), Refusal> {
     let transaction = secret::alphanumeric(engine.entropy(), 16);
-    incidents::change(&author(engine, &change)?, change.id, transaction, entry).await
+    incidents::change(&author(engine, &change)?, change.id, transaction, entry, None).await
 }

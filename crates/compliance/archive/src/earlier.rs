@@ -89,6 +89,7 @@ fn parse(event: &StoredEvent) -> Value {
 /// key that is passed on never opens a copy.
 fn examine(reader: &Reader<'_>, room_id: &str) -> Result<Option<(Position, Fact)>, ReadError> {
     let Some((archive, after)) = uncounted(reader, room_id)? else { return Ok(None) };
+    reader.require_intact_messages();
     let page = reader.timeline_forwards(archive.room, after, archive.since, EVENTS_MAX)?;
     let up_to = page.last_position().filter(|_| page.len() == EVENTS_MAX).unwrap_or(archive.since);
     let (mut messages, mut owners) = (Vec::new(), HashMap::<String, String>::new());

@@ -99,6 +99,10 @@ pub enum ClassRequest {
         /// Admit only people with an account on this server.
         #[arg(long)]
         local: bool,
+        /// Forbid calls and meetings in the rooms.
+        #[arg(long)]
+        #[serde(default)]
+        forbid_calls: bool,
         /// Archive the rooms, so that several officers together can open them.
         #[arg(long, requires = "days")]
         archive: bool,

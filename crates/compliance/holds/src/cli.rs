@@ -87,8 +87,17 @@ pub fn class(config: &Config, output: Output, request: &ClassRequest) -> anyhow:
         &execute(config, ControlRequest::Class { request: request.clone() })?,
         |result| match request {
             ClassRequest::List => {
-                let headings =
-                    ["ID", "NAME", "DAYS", "ARCHIVE", "INVITEES", "RESIDENCY", "DEPARTMENTS", "ROOMS"];
+                let headings = [
+                    "ID",
+                    "NAME",
+                    "DAYS",
+                    "ARCHIVE",
+                    "INVITEES",
+                    "RESIDENCY",
+                    "DEPARTMENTS",
+                    "ROOMS",
+                    "CALLS",
+                ];
                 table(headings, items(result, "classes").map(class_row).collect())
             }
             ClassRequest::Disposal { .. } if result["stopped_of"].is_null() => {
@@ -107,7 +116,7 @@ pub fn class(config: &Config, output: Output, request: &ClassRequest) -> anyhow:
     )
 }
 
-fn class_row(listed: &Value) -> [String; 8] {
+fn class_row(listed: &Value) -> [String; 9] {
     let class = &listed["class"];
     let list = |field| items(class, field).filter_map(Value::as_str).collect::<Vec<_>>().join(", ");
     let days = class["lifetime_ms"].as_u64().map(|ms| (ms / 86_400_000).to_string());
@@ -120,6 +129,7 @@ fn class_row(listed: &Value) -> [String; 8] {
         list("residency"),
         list("departments"),
         listed["rooms"].to_string(),
+        if class["forbids_calls"] == true { "forbidden" } else { "allowed" }.to_owned(),
     ]
 }
 

@@ -126,7 +126,18 @@ pub(super) async fn class(engine: &Engine, request: ClassRequest) -> Result<Valu
             }
             return Ok(json!(caller.disposal().await?));
         }
-        ClassRequest::Save { id, name, days, local, archive, supervise, residency, departments, dry_run } => {
+        ClassRequest::Save {
+            id,
+            name,
+            days,
+            local,
+            forbid_calls,
+            archive,
+            supervise,
+            residency,
+            departments,
+            dry_run,
+        } => {
             let lifetime_ms = days.map(|days| u64::from(days) * DAY_MS);
             let invitees = if local { Invitees::Local } else { Invitees::Anyone };
             let archive = match (supervise, archive) {
@@ -134,7 +145,15 @@ pub(super) async fn class(engine: &Engine, request: ClassRequest) -> Result<Valu
                 (false, true) => Archiving::Sealed,
                 (false, false) => Archiving::None,
             };
-            let class = Class { name, lifetime_ms, invitees, residency, departments, archive };
+            let class = Class {
+                name,
+                lifetime_ms,
+                invitees,
+                residency,
+                departments,
+                archive,
+                forbids_calls: forbid_calls,
+            };
             (ComplianceChange::SaveClass { class_id: id, class }, dry_run)
         }
         ClassRequest::Assign { id, room, dry_run } => {

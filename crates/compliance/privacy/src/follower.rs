@@ -164,13 +164,20 @@ impl Eraser<'_> {
         };
         let media_id = id.clone();
         let removed = self.engine.decide(Aggregate::Media(id.clone()), move |reader| {
+            if reader.media_row(&media_id)?.is_some_and(|file| file.is_adopted()) {
+                return Ok((Vec::new(), None));
+            }
             let removal = reader.media_removal(&media_id)?;
             Ok((removal.facts, removal.object))
         });
         if let Some(object) = removed.await? {
             (self.delete_blob)(object).await;
         }
-        self.engine.read(move |reader| Ok(reader.media_row_even_if_hidden(&id)?.is_none())).await
+        self.engine
+            .read(move |reader| {
+                Ok(reader.media_row_even_if_hidden(&id)?.is_none_or(|file| file.is_adopted()))
+            })
+            .await
     }
 
     /// Removes erased words from the search index, and records how far each erasure has come.

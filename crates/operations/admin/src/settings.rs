@@ -1,10 +1,11 @@
 //! Runtime settings, and public information about the organisation.
 
-use alphorn_engine::{OFFICERS_MAX, RECOVERY_OFFICERS, RECOVERY_REQUIRED, ReadError};
+use alphorn_engine::{OFFICERS_MAX, RECOVERY_OFFICERS, RECOVERY_REQUIRED, ReadError, SIGNED_DEVICES_ONLY};
 use alphorn_http::{App, Json, Registration, Result, settings};
 use alphorn_model::{
     Aggregate, Fact, OwnedRoomAliasId, OwnedRoomId, Refusal,
     fact::{AdministrationFact, CONSENTS_NEEDED},
+    feature_level::{FIFTH, Feature},
 };
 use alphorn_store::Reader;
 use http::Method;
@@ -115,6 +116,8 @@ struct Settings {
     unlock_with_directory_password: Option<bool>,
     /// Whether other programs can sign in with a person's own password, which the server then sees.
     plain_passwords: bool,
+    /// Whether the keys of messages go only to devices that their owner has verified.
+    signed_devices_only: bool,
     /// The idle time after which the web client locks on a shared computer, in minutes.
     shared_lock_minutes: u64,
     /// The names of settings that override the configuration file.
@@ -143,6 +146,7 @@ fn settings_of(app: &App) -> Settings {
         unlock_with_password: unlock_with_password(app),
         unlock_with_directory_password: app.settings().boolean(settings::DIRECTORY_UNLOCKS),
         plain_passwords: app.settings().boolean(settings::PLAIN_PASSWORDS).unwrap_or(true),
+        signed_devices_only: app.settings().boolean(SIGNED_DEVICES_ONLY).unwrap_or(false),
         shared_lock_minutes: shared_lock_minutes(app),
         changed: app.settings().names(),
     }
@@ -220,6 +224,9 @@ struct SettingsChange {
     /// Whether other programs can sign in with a person's own password. If not, they need an app password or single sign-on.
     #[serde(default, deserialize_with = "deserialize_nullable")]
     plain_passwords: Option<Option<bool>>,
+    /// Whether the keys of messages go only to devices that their owner has verified.
+    #[serde(default, deserialize_with = "deserialize_nullable")]
+    signed_devices_only: Option<Option<bool>>,
     /// The idle time after which the web client locks on a shared computer: 1 to 1440 minutes.
     #[serde(default, deserialize_with = "deserialize_nullable")]
     shared_lock_minutes: Option<Option<u64>>,
@@ -300,6 +307,7 @@ impl SettingsChange {
             ("unlock_with_password", self.unlock_with_password),
             (settings::DIRECTORY_UNLOCKS, self.unlock_with_directory_password),
             (settings::PLAIN_PASSWORDS, self.plain_passwords),
+            (SIGNED_DEVICES_ONLY, self.signed_devices_only),
         ] {
             changes.extend(value.map(|value| (name.to_owned(), value.into())));
         }
@@ -402,6 +410,9 @@ fn check_officers(reader: &Reader<'_>, officers: Option<&Value>) -> std::result:
 
 async fn change(call: AdminRequest<(), Empty, SettingsChange>) -> Result<Json<Settings>> {
     let changes = call.body.changes(&call.app)?;
+    if call.body.signed_devices_only == Some(Some(true)) {
+        call.app.engine().check_feature(Feature { level: FIFTH, path: SIGNED_DEVICES_ONLY }).await?;
+    }
     let admin = call.admin(&call.body.reason)?;
     let mut action = admin.action("settings.change");
     action.details.clone_from(&changes);
@@ -414,6 +425,10 @@ async fn change(call: AdminRequest<(), Empty, SettingsChange>) -> Result<Json<Se
         Ok((fact.map(Fact::Administration).into_iter().collect(), ()))
     });
     done.await?;
+
+    if call.body.signed_devices_only.is_some() {
+        call.app.engine().announce_unsigned_devices().await?;
+    }
     Ok(Json(settings_of(&call.app)))
 }
 
@@ -438,6 +453,8 @@ struct Organisation {
     unlock_with_password: bool,
     /// The idle time after which the web client locks on a shared computer, in minutes.
     shared_lock_minutes: u64,
+    /// Whether the keys of messages go only to devices that their owner has verified.
+    signed_devices_only: bool,
 }
 
 async fn organisation(call: PublicRequest) -> Result<Json<Organisation>> {
@@ -452,5 +469,6 @@ async fn organisation(call: PublicRequest) -> Result<Json<Organisation>> {
         registration_mode: mode(&call.app),
         unlock_with_password: unlock_with_password(&call.app),
         shared_lock_minutes: shared_lock_minutes(&call.app),
+        signed_devices_only: settings.boolean(SIGNED_DEVICES_ONLY).unwrap_or(false),
     }))
 }

@@ -61,7 +61,7 @@ pub async fn check(config: &Config, name: &str, has_calls: bool) -> Vec<Finding>
             }];
             if url.starts_with("https") {
                 findings.push(certificate::judge(config, url, &answer.certificates));
-                findings.extend(certificate::days_left(&answer.certificates));
+                findings.extend(certificate::days_left(config, url, &answer.certificates));
             } else if ["localhost", "127.0.0.1", "::1"].contains(&alphorn_egress::host_of(url).as_str()) {
                 let found = format!("{url} works only on this machine");
                 findings.push(Finding::note(

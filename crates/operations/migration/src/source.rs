@@ -71,6 +71,7 @@ impl Source<'_> {
         let mut next = Some(Position::START);
         while let Some(after) = next {
             next = self.read(|reader| {
+                reader.require_intact_messages();
                 let page = reader.timeline_forwards(room.nid, after, Position::END, PAGE)?;
                 let last = page.last_position();
                 for event in page {

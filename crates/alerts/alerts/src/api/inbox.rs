@@ -15,7 +15,7 @@ use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::request::Request;
+use super::request::{Request, Waited};
 use crate::queries::Queries as _;
 use crate::{
     access::unknown_alert,
@@ -127,11 +127,14 @@ pub(super) struct OwnAnswer {
     pub(super) choice: u8,
 }
 
-async fn answer(Request { session, path, body, .. }: Request<String, Empty, OwnAnswer>) -> Result<Empty> {
+async fn answer(Request { session, path, query, body }: Request<String, Waited, OwnAnswer>) -> Result<Empty> {
     session.limit("alert answer")?;
     let engine = &session.alerts.engine;
     let answer = Answer { choice: body.choice, way: AnswerWay::App, at: engine.now_ms(), by: None };
-    answers::record(engine, &path, &session.user(), answer, Vec::new()).await?;
+    match query.done_at {
+        Some(given_at) => answers::record_late(engine, &path, &session.user(), answer, given_at).await?,
+        None => answers::record(engine, &path, &session.user(), answer, Vec::new()).await?,
+    }
     Ok(Empty {})
 }
 

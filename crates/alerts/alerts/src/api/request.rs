@@ -2,17 +2,24 @@
 
 use alphorn_engine::{ReadError, budget::Subject};
 use alphorn_http::{ApiError, ApiRequest, App, Client, NonGuestClient, Path, Result, openapi::Empty};
-use alphorn_model::{Refusal, fact::Actor};
+use alphorn_model::{Refusal, TimestampMs, fact::Actor};
 use alphorn_store::Reader;
 use axum::extract::FromRequestParts;
 use http::request::Parts;
 use schemars::JsonSchema;
-use serde::de::DeserializeOwned;
+use serde::{Deserialize, de::DeserializeOwned};
 
 use crate::{access::Access, principal::Principal, service::Alerts};
 
 /// The path of all endpoints.
 pub const BASE: &str = "/_alphorn/v1/alerts";
+
+/// The query of a request that may have waited on a device.
+#[derive(Deserialize, JsonSchema)]
+pub struct Waited {
+    /// When the person did this, by the server's clock. Default: now.
+    pub done_at: Option<TimestampMs>,
+}
 
 /// Who makes a request.
 pub struct Session {

@@ -14,9 +14,9 @@ use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{calls::RING_MS, help::HelpButton, notices::DesktopNotice};
+use super::{calls::RingingCall, help::HelpButton, notices::DesktopNotice};
 use crate::{
-    desktop_hub::{Hub, RingingCall},
+    desktop_hub::Hub,
     people::{Person, is_active},
     queries::Queries as _,
 };
@@ -118,7 +118,7 @@ impl DesktopState {
             };
             shown.extend(reader.recent_alerts_to(&owner, RECENT_ALERTS_MAX)?.into_iter().filter(is_news));
         }
-        let call = hub.calls.lock().get(&owner).filter(|call| now < call.started_at + RING_MS).cloned();
+        let call = RingingCall::read(reader, &owner, now)?;
         Ok(Self {
             name: Person::find(reader, &owner)?.name,
             is_place: is_place(&owner),

@@ -19,10 +19,11 @@ use anyhow::{Context as _, ensure};
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use tokio::time::Instant;
 
-use super::{Caller, Switchboard, call_back};
+use super::{CONFERENCE_KEY, Caller, Switchboard, call_back};
 use crate::{
     access::duty_officer_of,
     automatic::raising,
+    conferences::DialIn,
     conversation::{KEY_PAUSE, passages},
     link::{ID_CHARS, short_hash, token_hash},
     message::{Line, answer_text, closure_lines},
@@ -76,8 +77,17 @@ pub(super) async fn take(
         if settings.call_back {
             menu += &format!("\n{}: {} 1!", texts.hear_alerts, texts.press);
         }
+        let has_dial_in = settings.dial_in() == Some(&settings.user);
+        if has_dial_in {
+            menu += &format!("\n{}: {} {CONFERENCE_KEY}!", texts.join_conference, texts.press);
+        }
+
         match own.say(&menu, 2 * KEY_PAUSE).await {
             Reaction::Key(RAISE_KEY) => {}
+            Reaction::Key(CONFERENCE_KEY) if has_dial_in => {
+                switchboard.dial_in(DialIn::Answered(own.call), &caller.number);
+                return Ok(());
+            }
             Reaction::Key(_) | Reaction::Silence if settings.call_back => {
                 return call_back::tell(alerts, caller, own.call).await;
             }

@@ -14,10 +14,11 @@ use alphorn_model::{
 use alphorn_sip::IncomingCall;
 use alphorn_store::Reader;
 
-use super::Caller;
+use super::{CONFERENCE_KEY, Caller, Switchboard};
 use crate::{
-    conversation::Conversation,
-    message::{Message, Occasion, compose},
+    conferences::DialIn,
+    conversation::{Conversation, KEY_PAUSE},
+    message::{Message, Occasion, compose, key_prompts},
     people::is_active,
     queries::Queries as _,
     schedule::DAY_MS,
@@ -35,8 +36,31 @@ struct News {
     message: Message,
 }
 
-pub(super) async fn take(alerts: &Alerts, caller: &Caller, call: IncomingCall) -> anyhow::Result<()> {
-    tell(alerts, caller, SipCall::answer(call).await?).await
+pub(super) async fn take(
+    switchboard: &Switchboard,
+    caller: &Caller,
+    call: IncomingCall,
+    has_dial_in: bool,
+) -> anyhow::Result<()> {
+    let alerts = &switchboard.alerts;
+    let mut call = SipCall::answer(call).await?;
+
+    if has_dial_in {
+        let language = alerts.settings.language;
+        let texts = PhoneTexts::of(language);
+        let menu = key_prompts(language, [texts.hear_alerts, texts.join_conference]);
+        let menu = alerts.settings.voice.speech.record(&[Passage::Text(language, menu)]).await?;
+
+        match call.say(&menu, KEY_PAUSE).await? {
+            Reaction::Key(CONFERENCE_KEY) => {
+                switchboard.dial_in(DialIn::Answered(call), &caller.number);
+                return Ok(());
+            }
+            Reaction::HungUp => return Ok(()),
+            _ => call.ignore_early_keys(),
+        }
+    }
+    tell(alerts, caller, call).await
 }
 
 pub(super) async fn tell(alerts: &Alerts, caller: &Caller, call: SipCall) -> anyhow::Result<()> {
@@ -53,6 +77,8 @@ pub(super) async fn tell(alerts: &Alerts, caller: &Caller, call: SipCall) -> any
         let text = [Passage::Text(language, PhoneTexts::of(language).no_alert.to_owned())];
         call.say(&*alerts.settings.voice.speech.record(&text).await?, Duration::ZERO).await?;
     }
+
+    let mut offer = None;
     for News { alert, user, message } in &news {
         // From now on, the updates and the end come by phone too.
         alerts
@@ -65,8 +91,14 @@ pub(super) async fn tell(alerts: &Alerts, caller: &Caller, call: SipCall) -> any
             alerts.record(vec![heard_end(alert, user)]).await?;
         }
         if reaction == Reaction::HungUp {
-            break;
+            return Ok(());
         }
+        offer = offer.or_else(|| conversation.offer(&caller.number, false));
+    }
+
+    // The conference comes last, so that the caller misses no alert.
+    if let (Call::Sip(call), Some(offer), Some(conferences)) = (call, offer, alerts.conferences()) {
+        conferences.offer(call, offer).await;
     }
     Ok(())
 }

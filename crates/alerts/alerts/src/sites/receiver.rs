@@ -126,6 +126,7 @@ impl Mirror {
         let mut plan = Plan {
             duty_officer,
             incident: None,
+            conference: false,
             lifetime_seconds: plan.lifetime_seconds.min(*remaining_seconds),
             ..plan.clone()
         };

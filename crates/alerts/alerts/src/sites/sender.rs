@@ -106,7 +106,7 @@ fn state_for(
         relayed.extend(answer.map(|(answer, at)| (user.clone(), Answer { at, ..answer })));
     }
     Ok(AlertState {
-        plan: Plan { steps, duty_officer: None, incident: None, ..alert.plan.clone() },
+        plan: Plan { steps, duty_officer: None, incident: None, conference: false, ..alert.plan.clone() },
         drill: alert.drill,
         updates: alert.updates.iter().map(|update| update.content.clone()).collect(),
         level: reader.feature_level()?,

@@ -101,7 +101,8 @@ pub(super) fn first_members(
     Ok(people)
 }
 
-/// Adds an entry to the timeline. A repeated request with the same transaction id adds nothing.
+/// Adds an entry to the timeline. A repeated request with the same transaction id adds nothing. `done_at` is the time of
+/// a tick that has waited on a device.
 ///
 /// # Errors
 /// If the person lacks permission, the change is invalid, the incident is closed, or nothing can be written now.
@@ -110,6 +111,7 @@ pub async fn change(
     id: String,
     transaction: String,
     change: IncidentChange,
+    done_at: Option<TimestampMs>,
 ) -> Result<(), Refusal> {
     check_line("the transaction id", &transaction, 1..=128)?;
     let decision = principal.change(Aggregate::Incident(id.clone()), move |reader, context| {
@@ -134,13 +136,35 @@ pub async fn change(
             IncidentChange::Message { event_id, .. } => Some(original(reader, &incident, event_id)?),
             _ => None,
         };
-        let entry = Entry { change: change.clone(), by: Some(user.clone()), at: context.now, original };
+        let ticked_at = done_at.filter(|_| matches!(change, IncidentChange::CheckTask { .. }));
+        let at = ticked_at.map_or(context.now, |at| at.max(incident.opened_at).min(context.now));
+        let entry = Entry { change: change.clone(), by: Some(user.clone()), at, original };
+        if ticked_at.is_some() {
+            check_not_superseded(reader, &incident, &entry)?;
+        }
         let mut facts = notifications(reader, &incident, &entry, user)?;
         facts.push(Fact::Incident(IncidentFact::Changed(Box::new(entry), transaction.clone())));
         facts.extend(closes.then(|| audit(context.action("alerts.close_incident", &id))));
         Ok(facts)
     });
     decision.await
+}
+
+/// Refuses a tick that has waited, if somebody else has meanwhile said the opposite.
+fn check_not_superseded(reader: &Reader<'_>, incident: &Incident, tick: &Entry) -> Result<(), ReadError> {
+    let task_of = |entry: &Entry| match entry.change {
+        IncidentChange::CheckTask { task, .. } => Some(task),
+        _ => None,
+    };
+
+    let entries = reader.incident_entries(&incident.id, u32::MAX, ENTRIES_MAX)?;
+    let last = entries.iter().map(|(_, entry)| entry).find(|entry| task_of(entry) == task_of(tick));
+    if last.is_some_and(|last| last.at > tick.at && last.by != tick.by && last.change != tick.change) {
+        return Err(conflict("somebody else has changed this task since")
+            .with("io.alphorn.reason", "superseded")
+            .into());
+    }
+    Ok(())
 }
 
 fn check(reader: &Reader<'_>, incident: &Incident, change: &IncidentChange) -> Result<(), ReadError> {

@@ -113,6 +113,7 @@ pub(super) async fn renew_invitation(
     call: AdminRequest<String, Empty, NewInvitation>,
 ) -> Result<Json<Invitation>> {
     let (user, admin) = (local_user(&call.app, &call.path)?, call.admin(&call.body.reason)?);
+    call.client.check_credentials_change(call.app.engine(), user.as_str()).await?;
     let AdminRequest { app, body, .. } = call;
     let sign_out = sign_out(body.log_out, body.accept_history_loss);
     let life = invitation_life(body.expires_in_ms)?;
@@ -199,6 +200,7 @@ pub(super) async fn set_password(
     call: AdminRequest<String, Empty, NewPassword>,
 ) -> Result<Json<PersonState>> {
     let (user, admin) = (local_user(&call.app, &call.path)?, call.admin(&call.body.reason)?);
+    call.client.check_credentials_change(call.app.engine(), user.as_str()).await?;
     let AdminRequest { app, body, .. } = call;
     let sign_out = sign_out(body.log_out, body.accept_history_loss);
     usernames::check_password(&app, &body.password)?;

@@ -42,7 +42,7 @@ pub(super) async fn invite_all(
     call: AdminRequest<(), Empty, InvitationsRequest>,
 ) -> Result<Json<Invitations>> {
     let admin = call.admin(&call.body.reason)?;
-    let AdminRequest { app, body, .. } = call;
+    let AdminRequest { app, body, client, .. } = call;
     if body.user_ids.len() > PEOPLE_MAX {
         return Err(Refusal::invalid_param(format!("`user_ids` has more than {PEOPLE_MAX} entries")).into());
     }
@@ -60,8 +60,13 @@ pub(super) async fn invite_all(
         }
         Ok(found)
     });
+    let without_password = without_password.await?;
+    for user in &without_password {
+        client.check_credentials_change(app.engine(), user.as_str()).await?;
+    }
+
     let mut invitations = Vec::new();
-    for user in without_password.await? {
+    for user in without_password {
         let invitation = admin.renew_invitation(&user, life, DeviceSignOut::Keep).await?;
         invitations.push(invitation_response(app.config().public_base_url.as_ref(), &user, invitation));
     }

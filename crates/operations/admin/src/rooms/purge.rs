@@ -68,6 +68,7 @@ fn referenced_media(
     up_to: Position,
 ) -> std::result::Result<(Vec<String>, Option<Position>), ReadError> {
     let row = find(reader, room)?;
+    reader.require_intact_messages();
     let events = reader.timeline_backwards(row.nid, Position(0), up_to, EVENTS_MAX)?;
     let next = events.last_position().filter(|_| events.len() == EVENTS_MAX).map(|last| Position(last.0 - 1));
     let mut ids = Vec::new();

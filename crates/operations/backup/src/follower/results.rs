@@ -10,7 +10,9 @@ use super::{Follower, Next};
 use crate::{
     error::Result,
     hash::Hex,
-    history::{REHEARSAL_FAILED, REHEARSAL_PASSED, has_last_rehearsal_failed, last_rehearsal_at},
+    history::{
+        REHEARSAL_FAILED, REHEARSAL_PASSED, broken_chain, has_last_rehearsal_failed, last_rehearsal_at,
+    },
     names::{RESULTS, time_of},
     report::Report,
     seal,
@@ -100,7 +102,16 @@ impl Follower {
                 report.fail("the restored log differs from the live one");
             }
         }
-        self.append_action(audit_action(&report)?.with("signed", String::from_utf8_lossy(signed))).await
+
+        // The target can lose a part between a rehearsal and this moment. That success must not end the alarm.
+        let action = audit_action(&report)?.with("signed", String::from_utf8_lossy(signed));
+        let proven_chain = report.chain.filter(|_| report.problem.is_none());
+        let recorded = self.engine().decide(Aggregate::Server, move |reader| {
+            let is_outdated = broken_chain(reader)?.is_some_and(|broken| Some(broken.chain) == proven_chain);
+            let fact = Fact::Administration(AdministrationFact::Acted(action.clone()));
+            Ok((Vec::from_iter((!is_outdated).then_some(fact)), ()))
+        });
+        Ok(recorded.await?)
     }
 
     /// Records a failure, unless the last rehearsal has failed. Others can write such results too, so they must neither fill the
@@ -112,11 +123,7 @@ impl Follower {
         let mut report =
             Report { finished_at_ms: time_of(name).unwrap_or(0).min(self.now()), ..Report::default() };
         report.fail(UNSIGNED);
-        self.append_action(audit_action(&report)?).await
-    }
-
-    async fn append_action(&self, action: AuditAction) -> Result<()> {
-        let fact = Fact::Administration(AdministrationFact::Acted(action));
+        let fact = Fact::Administration(AdministrationFact::Acted(audit_action(&report)?));
         self.engine().append_facts(Aggregate::Server, vec![fact]).await?;
         Ok(())
     }

@@ -95,7 +95,7 @@ pub async fn refusal_at(config: &Config, url: &str) -> Option<String> {
 }
 
 /// Says how long the presented certificate lasts if nothing can renew it.
-pub(super) fn days_left(presented: &[CertificateDer<'_>]) -> Option<Finding> {
+pub(super) fn days_left(config: &Config, url: &str, presented: &[CertificateDer<'_>]) -> Option<Finding> {
     let leaf = x509_cert::Certificate::from_der(presented.first()?).ok()?;
     let end = leaf.tbs_certificate().validity().not_after.to_unix_duration();
     let left = end.saturating_sub(Duration::from_millis(SystemClock.now_ms()));
@@ -105,7 +105,17 @@ pub(super) fn days_left(presented: &[CertificateDer<'_>]) -> Option<Finding> {
     );
     let finding =
         Finding::good_if(left >= SOON, CHECK, format!("the certificate lasts {days} more days"), remedy);
-    Some(finding.with("days", days).announced(Announcement::Nobody).without_internet(Vec::new()))
+
+    let mut own = RootCertStore::empty();
+    own.add_parsable_certificates(CertificateDer::from_pem_file(config.data_dir.join("tls/ca.pem")).ok());
+    let is_private = verify(own, url, presented, Duration::from_millis(SystemClock.now_ms())).is_ok();
+    Some(
+        finding
+            .with("days", days)
+            .with("private", is_private)
+            .announced(Announcement::Nobody)
+            .without_internet(Vec::new()),
+    )
 }
 
 fn verify(

@@ -177,6 +177,7 @@ fn describe(record: &LostRecord) -> Value {
         Aggregate::Incident(id) => ("incident", id.as_str()),
         Aggregate::CapSource(id) => ("CAP source", id.as_str()),
         Aggregate::Meeting(id) => ("meeting", id.as_str()),
+        Aggregate::Telephones => ("telephones", ""),
         Aggregate::Rota(id) => ("rota", id.as_str()),
         Aggregate::Source(id) => ("source", id.as_str()),
     };

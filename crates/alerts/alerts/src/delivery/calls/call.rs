@@ -20,6 +20,7 @@ use tokio::{sync::oneshot, time::sleep};
 
 use super::call_log::CallLog;
 use crate::{
+    conferences::{Claim, Loan},
     conversation::Conversation,
     delivery::outbox::{Job, Outbox, POLL_INTERVAL},
     health::usage_fact,
@@ -50,7 +51,11 @@ impl OutgoingCall {
         self.record(vec![AlertProgressFact::AttemptStarted(job.key.clone())]).await;
 
         let mut facts = Vec::new();
-        let outcome = self.try_systems(&conversation, &log, &mut facts).await;
+        let Claim { loan, guard: _guard } = self.claim_phone().await;
+        let outcome = match Box::pin(self.try_loan(&conversation, loan)).await {
+            None => self.try_systems(&conversation, &log, &mut facts).await,
+            outcome => outcome,
+        };
 
         if self.is_displaced.load(SeqCst) && !conversation.has_key() {
             facts.push(job.ended(DeliveryOutcome::Throttled));
@@ -61,6 +66,37 @@ impl OutgoingCall {
             facts.extend(settled.map(|outcome| job.ended(outcome)));
         }
         self.record(facts).await;
+    }
+
+    async fn claim_phone(&self) -> Claim {
+        match self.outbox.alerts.conferences().filter(|_| !self.systems.is_empty()) {
+            Some(conferences) => conferences.claim(&self.number, self.job.alert.is_serious()).await,
+            None => Claim::default(),
+        }
+    }
+
+    /// Speaks the message to a phone in a conference. `None` if the phone has to be called.
+    async fn try_loan(&self, conversation: &Conversation<'_>, loan: Option<Loan>) -> Option<DeliveryOutcome> {
+        let Loan { call, back } = loan?;
+        let mut call = Call::Sip(call);
+        call.ignore_early_keys();
+
+        let is_cut_off = tokio::select! {
+            result = conversation.hold(&mut call) => matches!(result, Err(_) | Ok(Reaction::HungUp)),
+            () = self.until_needless(conversation) => false,
+        };
+        if let Call::Sip(call) = call {
+            let _has_left = back.send((call, conversation.offer(&self.number, true)));
+        }
+        (!is_cut_off || conversation.has_key()).then(|| conversation.outcome())
+    }
+
+    /// Somebody who is answering is not interrupted.
+    async fn until_needless(&self, conversation: &Conversation<'_>) {
+        sleep(POLL_INTERVAL).await;
+        while self.is_wanted().await || conversation.has_key() {
+            sleep(POLL_INTERVAL).await;
+        }
     }
 
     /// The line stays occupied until the log has the result. Otherwise, the person would be called again.
@@ -160,19 +196,19 @@ impl OutgoingCall {
             is_picked_up = pickup == Reaction::Silence;
             if is_picked_up { conversation.hold(&mut call).await } else { Ok(pickup) }
         });
-        // Somebody who is answering is not interrupted.
-        let needless = async {
-            sleep(POLL_INTERVAL).await;
-            while self.is_wanted().await || conversation.has_key() {
-                sleep(POLL_INTERVAL).await;
-            }
-        };
         let result = tokio::select! {
             biased;
             result = talk => Some(result),
-            () = needless => None,
+            () = self.until_needless(conversation) => None,
         };
-        call.hang_up().await;
+
+        let is_listening = matches!(result, Some(Ok(Reaction::Silence | Reaction::Key(_))));
+        match (call, conversation.offer(&self.number, true).zip(self.outbox.alerts.conferences())) {
+            (Call::Sip(call), Some((offer, conferences))) if is_listening => {
+                conferences.offer(call, offer).await;
+            }
+            (call, _) => call.hang_up().await,
+        }
 
         let interrupted = if is_picked_up {
             Some(Reaction::HungUp)
