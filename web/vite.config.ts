@@ -5,6 +5,7 @@ import { firstLoadChunks } from "./build/firstLoadChunks.ts";
 import { leftOut } from "./build/leftOut.ts";
 import { liteRtLoader } from "./build/liteRtLoader.ts";
 import { manual } from "./build/manual.ts";
+import { pageKeys } from "./build/pageKeys.ts";
 import { quietSdk } from "./build/quietSdk.ts";
 import { serviceWorker } from "./build/serviceWorker.ts";
 
@@ -85,9 +86,10 @@ const passwordStrength: import("vite").Plugin = {
 
 export default defineConfig(async ({ command }) => {
     if (command !== "build") return common();
-    const codeSplitting = await firstLoadChunks(fileURLToPath(new URL(".", import.meta.url)), common());
+    const root = fileURLToPath(new URL(".", import.meta.url));
+    const codeSplitting = await firstLoadChunks(root, common());
     return mergeConfig(common(), {
-        plugins: [serviceWorker(), passwordStrength],
+        plugins: [serviceWorker(), passwordStrength, pageKeys(root, treeshake)],
         build: { rolldownOptions: { output: { codeSplitting } } },
     });
 });

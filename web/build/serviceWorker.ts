@@ -6,9 +6,8 @@ import { build, type Plugin } from "vite";
 
 /** Files that the service worker does not store: source maps, compressed copies, the manifest, and itself. */
 const LEFT_OUT = /(\.map|\.br|\.gz|^\.vite\/.*|^sw\.js)$/;
-/** Blur, noise suppression and the PDF viewer are only downloaded by those who use them. */
-const ON_DEMAND =
-    /^assets\/(blur\.worker|litert|selfie_segmentation|gtcrn|workletProcessor|pdf\.worker|PdfViewer|jbig2|openjpeg|Foxit)/;
+/** Blur and noise suppression are only downloaded by those who use them. */
+const ON_DEMAND = /^assets\/(blur\.worker|litert|selfie_segmentation|gtcrn|workletProcessor)/;
 /** The loader of the package needs `import.meta`, which a classic service worker does not have. */
 const CRYPTO_BINDINGS = "node_modules/@matrix-org/matrix-sdk-crypto-wasm/pkg/matrix_sdk_crypto_wasm_bg.js";
 

@@ -14,6 +14,7 @@ import { ANNA, groupCall, join, press } from "./tests/calls.mjs";
 const [PROXY, SERVER] = process.env.IPV6 ? ["2001:db8::1", "::1"] : ["198.51.100.1", "127.0.0.2"];
 const FAMILY = process.env.IPV6 ? "ip6" : "ip";
 const OBSERVED_MS = 8_000;
+const GAP_MS = 60_000;
 const RECOVERY_MAX_MS = 90_000;
 
 const run = (commands) => execSync(`set -e; ${commands}`, { stdio: "inherit" });
@@ -72,6 +73,10 @@ async function drill(world) {
     await observe(b, "32 kbit/s: voice", () => hears(b, ANNA.hz));
     setBandwidth(10_000);
     await observe(b, "10 Mbit/s: picture back", isSeen);
+    setRule("drop");
+    await sleep(GAP_MS);
+    setRule("");
+    await observe(b, "a minute without any packets: voice", () => hears(b, ANNA.hz));
     setRule("meta l4proto udp drop");
     await observe(b, "UDP blocked: TCP or TLS", async () => (await wayOf(b)) !== "ice-udp");
     setRule("meta l4proto { udp, tcp } th dport 3478 drop");

@@ -17,14 +17,23 @@ export class Companion {
 
     /**
      * `strict`: exchange keys only with verified devices. `classic`: do not use sliding sync. `pauseToJoin`: do not sync
-     * while joining.
+     * while joining. `asApp`: use the settings of Element X; this function does the person's part of the sign-in. `scan`: a QR
+     * code in Base64.
      */
-    static async start(server, { name, password }, { strict = false, classic = false, pauseToJoin = false } = {}) {
+    static async start(
+        server,
+        { name, password },
+        { strict = false, classic = false, pauseToJoin = false, scan, asApp } = {},
+    ) {
         const one = new Companion();
         one.told = [];
-        const options = [strict && "--strict", classic && "--classic", pauseToJoin && "--pause-to-join"].filter(
-            Boolean,
-        );
+        const options = [
+            strict && "--strict",
+            classic && "--classic",
+            pauseToJoin && "--pause-to-join",
+            asApp && "--app",
+            scan && `--scan=${scan}`,
+        ].filter(Boolean);
         one.child = spawn(program, ["--url", server.api, "--user", name, "--password", password, ...options], {
             stdio: ["pipe", "pipe", "inherit"],
         });
@@ -33,6 +42,7 @@ export class Companion {
         one.child.on("close", () => {
             for (const { reject } of one.#asked.values()) reject(new Error("the companion has ended"));
         });
+        await asApp?.(one);
         Object.assign(one, await one.tells("ready"));
         return one;
     }

@@ -274,13 +274,13 @@ export class Server {
     async as({ name, password }, device) {
         const call = async (method, path, body, token) => {
             const headers = {
-                "Content-Type": "application/json",
+                "Content-Type": body instanceof Blob ? body.type : "application/json",
                 ...(token ? { Authorization: `Bearer ${token}` } : {}),
             };
             const answer = await fetch(`${this.api}/_matrix/client/v3${path}`, {
                 method,
                 headers,
-                body: body === undefined ? undefined : JSON.stringify(body),
+                body: body instanceof Blob ? body : JSON.stringify(body),
             });
             if (!answer.ok) throw new Error(`${path}: ${answer.status} ${await answer.text()}`);
             return answer.json();
@@ -342,7 +342,7 @@ export class Server {
 
     async stop() {
         for (const guest of this.guests) guest.kill("SIGKILL");
-        await this.preview?.close();
+        if (this.preview?.httpServer.listening) await this.preview.close();
         if (this.child.exitCode === null && this.child.signalCode === null) await this.kill();
         rmSync(this.folder, { recursive: true, force: true });
     }
@@ -360,7 +360,7 @@ export class Browser {
         browser.faults = [];
         const path = process.env.CHROMIUM ?? (shell ? "/usr/bin/chromium-headless-shell" : "/usr/bin/chromium");
         const wrapper = fileURLToPath(new URL("./ordinary-priority", import.meta.url));
-        browser.chromium = await chromium.launch({
+        browser.launchOptions = {
             headless,
             executablePath: overloads && process.getuid?.() === 0 ? wrapper : path,
             env: { ...process.env, BROWSER_PROGRAM: path },
@@ -377,8 +377,21 @@ export class Browser {
                 "--use-fake-ui-for-media-stream",
                 ...flags,
             ],
-        });
+        };
+        browser.chromium = await chromium.launch(browser.launchOptions);
         return browser;
+    }
+
+    /** The browsers that were started with a profile. */
+    #others = [];
+
+    /** With the folder `profile`, it starts a browser of its own, whose data outlasts it. */
+    async #newContext(profile, options) {
+        if (!profile) return this.chromium.newContext(options);
+
+        const context = await chromium.launchPersistentContext(profile, { ...this.launchOptions, ...options });
+        this.#others.push(context);
+        return context;
     }
 
     async visit(
@@ -391,10 +404,11 @@ export class Browser {
             skewMs = 0,
             quotaBytes = null,
             prepare,
+            profile,
             ...rest
         } = {},
     ) {
-        const context = await this.chromium.newContext({
+        const context = await this.#newContext(profile, {
             viewport: { width, height },
             locale: language,
             serviceWorkers: this.serviceWorkers,
@@ -456,6 +470,7 @@ export class Browser {
     }
 
     async stop() {
+        for (const context of this.#others) await context.close();
         await this.chromium.close();
     }
 }
@@ -489,6 +504,10 @@ export async function signIn(page, person) {
     await page.fill('input[name="user"]', person.name);
     await page.fill('input[name="password"]', person.password);
     await page.click('button[type="submit"]');
+    // Directories and older accounts need the password itself.
+    const consent = page.getByRole("button", { name: "Send my password" });
+    await page.locator(".side, .tabs").or(consent).first().waitFor();
+    if (await consent.isVisible()) await consent.click();
     await page.waitForSelector(".side, .tabs");
 }
 

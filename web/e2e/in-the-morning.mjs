@@ -49,7 +49,11 @@ async function arrive(browser, visitor) {
     await page.fill('input[name="user"]', name);
     await page.fill('input[name="password"]', password);
     const startedAt = Date.now();
-    await insist(page, 'form:has([name="user"]) [type="submit"]', `${name} signs in`, () => page.$(".side, .tabs"));
+    await insist(page, 'form:has([name="user"]) [type="submit"]', `${name} signs in`, async () => {
+        // The generator has registered these accounts with the password itself.
+        await (await page.$('button:has-text("Send my password")'))?.click();
+        return page.$(".side, .tabs");
+    });
 
     await page.waitForSelector('.rrow:has-text("Team 0")');
     log(`${name} has signed in after ${Date.now() - startedAt} ms`);

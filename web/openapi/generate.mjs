@@ -12,6 +12,7 @@ for (const api of [
     "backups",
     "cases",
     "compliance",
+    "conferences",
     "directory",
     "drills",
     "evidence",

@@ -6,6 +6,7 @@ import { toasts } from "../src/design/Toasts.tsx";
 import { WritableStore } from "../src/model/store.ts";
 import { addAttachments } from "../src/views/composer/attachments.ts";
 import AttachmentTiles from "../src/views/composer/AttachmentTiles.tsx";
+import { reducedSize } from "../src/views/composer/photoSize.ts";
 import { render } from "./render.tsx";
 
 URL.createObjectURL = () => "blob:";
@@ -21,6 +22,14 @@ test("the choice of originals applies to photos and videos, also to later ones",
     await act(async () => addAttachments(tiles, [file("c.HEIC"), file("d.txt")], null));
     expect(originals()).toEqual([true, false, true, false]);
 });
+
+test.each([
+    [4_000, 3_000, { width: 2_560, height: 1_920 }],
+    [4_000, 6_000, { width: 1_920, height: 2_880 }],
+    [2_880, 1_800, { width: 2_880, height: 1_800 }],
+    [1_080, 12_000, null],
+    [7_680, 2_160, null],
+])("a picture of %i × %i stays legible", (width, height, sent) => expect(reducedSize({ width, height })).toEqual(sent));
 
 test("files that are too large or too many are named", () => {
     const [tiles, show] = [new WritableStore<readonly Attachment[]>([]), vi.spyOn(toasts, "show")];

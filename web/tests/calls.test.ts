@@ -7,7 +7,6 @@ import {
     isRinging,
     parseCallMember,
     parseInvitation,
-    pastCalls,
     STICKY_CALL_MEMBER,
     type CallEvent,
     type CallMember,
@@ -87,23 +86,6 @@ describe("ringing", () => {
     });
 });
 
-describe("past calls", () => {
-    it("are missed, declined, answered or made", () => {
-        const events = [
-            ...[join(NADIA, 1), ring(NADIA, 2), leave(NADIA, 3)],
-            ...[join(NADIA, 11), ring(NADIA, 12), decline(ME, 13, "$ring12"), leave(NADIA, 14)],
-            ...[join(NADIA, 21), ring(NADIA, 22), join(ME, 23), leave(ME, 24), leave(NADIA, 25)],
-            ...[join(ME, 31), ring(ME, 32), leave(ME, 33)],
-        ];
-        expect(pastCalls(events, ME).map(({ outcome }) => outcome)).toEqual(["missed", "declined", "answered", "made"]);
-    });
-
-    it("stays missed when the user calls back", () => {
-        const events = [join(NADIA, 1), ring(NADIA, 2), leave(NADIA, 3), join(ME, 4), ring(ME, 5)];
-        expect(pastCalls(events, ME).map(({ outcome }) => outcome)).toEqual(["missed", "made"]);
-    });
-});
-
 describe("what others send", () => {
     it("never throws", () => {
         fc.assert(
@@ -113,7 +95,7 @@ describe("what others send", () => {
                 (content, type) => {
                     const event = { id: "$x", type, sender: NADIA, at: 1, content };
                     parseCallMember(event);
-                    pastCalls([ring(NADIA, 0), event], ME);
+                    parseInvitation(event);
                     return true;
                 },
             ),
@@ -138,9 +120,8 @@ describe("a sticky membership", () => {
     };
     const event: CallEvent = { id: "$1", type: STICKY_CALL_MEMBER, sender: ME, at: 20, content, stickyMs: 500 };
 
-    it("lasts as long as it is sticky, and answers a call", () => {
+    it("lasts as long as it is sticky", () => {
         expect(parseCallMember(event)).toEqual({ userId: ME, deviceId: "A", since: 20, until: 520, video: false });
-        expect(pastCalls([ring(NADIA, 10), event], ME)[0]?.outcome).toBe("answered");
     });
 
     it.each([

@@ -33,3 +33,17 @@ test("nothing is announced by servers that do not say when a device was added", 
     expect(ids([device("this", null), device("other", 7)])).toEqual([]);
     expect(ids([device("this", 5), device("other", null)])).toEqual([]);
 });
+
+test("devices from between two sessions are announced, and unsigned ones of any age", () => {
+    const unsigned = { ...device("unsigned", 1), isUnsigned: true };
+    const devices = [
+        device("this", 9),
+        unsigned,
+        device("old", 2),
+        device("mine", 6),
+        device("overnight", 7),
+        device("now", 10),
+    ];
+    const found = newSignIns(devices, new Set(), { since: 5, confirmed: ["mine", "now"] });
+    expect(found.map((one) => one.id)).toEqual(["unsigned", "overnight", "now"]);
+});

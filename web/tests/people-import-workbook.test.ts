@@ -32,7 +32,7 @@ test("shared and inline texts are read", async () => {
         {
             'name="People"': `<sheetData>
             <row r="1"><c r="A1" t="s"><v>0</v></c><c r="C1" t="inlineStr"><v>Phone</v><is><t>Phone</t><rPh><r><t>デンワ</t></r></rPh></is></c></row>
-            <row r="2"><c r="A2"/></row>
+            <row r="2"><c r="A2"/><c r="B2" t="s"></c><c t="s" r="C2"/></row>
             <row r="4"><c r="A4" t="s"><v>1</v></c><c r="C4"><v>4.1445550102E10</v></c></row>
         </sheetData>`,
         },
@@ -117,4 +117,12 @@ test("offices are no chats, and sums and leavers no people", () => {
         "inactive",
         "no_person",
     ]);
+});
+
+test("empty rows with a height do not make a workbook too large", async () => {
+    const rows = Array.from({ length: 40_000 }, (_, at) => `<row ht="15" r="${at + 2}"${at % 2 ? "/>" : "></row>"}`);
+    const bytes = workbook({
+        'name="Plan"': `<sheetData><row r="1">${text("NZ1", "Night")}</row>${rows.join("")}</sheetData>`,
+    });
+    expect((await readGrids(bytes))[0]!.rows[0]!.cells.at(-1)).toBe("Night");
 });

@@ -231,3 +231,34 @@ test("a key is shared in growing parts once, and the last one has everybody", as
 
     expect(share.mock.calls.map(([, users]) => users.length)).toEqual([50, 100, 150, 200, 250, 250]);
 });
+
+test("a telephone gets neither the key of a message nor the history, and the archive gets both", async () => {
+    const { client, crypto, receive } = await start();
+    const [phone, ...readers] = ["@_guest_phone_1a:test", "@_guest_2b:test", "@_archive:test", ME] as const;
+
+    const recipients: string[] = [];
+    const share = crypto.olmMachine.shareRoomKey.bind(crypto.olmMachine);
+    crypto.olmMachine.shareRoomKey = (room, users, settings) => {
+        recipients.push(...users.map(String));
+        return share(room, users, settings);
+    };
+    const shareHistory = vi.spyOn(crypto, "shareRoomHistoryWithUser").mockResolvedValue();
+    new KeySharing(client).start();
+
+    const events = [phone, ...readers].map((id) => ({
+        type: "m.room.member",
+        event_id: `$${id}`,
+        sender: id,
+        state_key: id,
+        content: { membership: "join" },
+    }));
+    await receive({ rooms: { join: { "!0:test": { state: { events: [ENCRYPTION] }, timeline: { events } } } } });
+
+    const message = new MatrixEvent({ type: "m.room.message", room_id: "!0:test", content: {} });
+    await crypto.encryptEvent(message, client.getRooms()[0]!);
+    for (const id of [phone, ...readers]) await crypto.shareRoomHistoryWithUser("!0:test", id);
+
+    expect(message.getWireType()).toBe("m.room.encrypted");
+    expect(recipients).toEqual(readers);
+    expect(shareHistory.mock.calls.map(([, id]) => id)).toEqual(readers);
+});

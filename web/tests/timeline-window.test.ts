@@ -136,3 +136,18 @@ test.each([
 
     expect(JSON.stringify(pages.mock.lastCall).includes('"not_types":["m.room.member"]')).toBe(skips);
 });
+
+test("a stored timeline without a token does not become the beginning of the room after a gap", async () => {
+    const { window, live, client } = runtime();
+    const authedRequest = vi.fn().mockRejectedValueOnce(new TypeError("no node answers"));
+    Object.assign(client, { http: { authedRequest } });
+    window.onLiveReset(live, null, `t${COUNT}`, true);
+
+    await window.loadOlder().catch(() => {});
+    expect(window.hasOlder).toBe(true);
+
+    authedRequest.mockResolvedValue({ start: `t${COUNT - LIVE}` });
+    await window.loadOlder();
+    expect(indexes(window).length).toBeGreaterThan(LIVE);
+    expect(unbroken(indexes(window))).toBe(true);
+});

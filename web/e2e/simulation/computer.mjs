@@ -94,7 +94,7 @@ const commands = {
         let way = null;
         if (security.getSnapshot().state === "unverified") {
             way = recoveryKey ? "recovery key" : "reset";
-            await (recoveryKey ? security.unlockWithKey(recoveryKey) : security.resetIdentity());
+            await (recoveryKey ? client.keyring.secretStorage.unlockWithKey(recoveryKey) : security.resetIdentity());
         }
         stop();
         if (ownPassword) await commands.changePassword({ password, next: ownPassword });
@@ -104,7 +104,7 @@ const commands = {
 
     async saveRecoveryKey() {
         const key = await client.security.createRecoveryKey();
-        await client.security.saveRecoveryKey(key);
+        await client.keyring.secretStorage.saveRecoveryKey(key);
         return key.encodedPrivateKey;
     },
 

@@ -63,7 +63,7 @@ async function prepared({ server, browser }, { checked = false } = {}) {
 }
 
 /** The server's own authority has issued the certificate for TURN over TLS. */
-function withTls(test) {
+export function withTls(test) {
     const server = { ...withCalls(test).server, tls: true };
     return Object.assign(test, { server, browserFlags: ["--ignore-certificate-errors"] });
 }
@@ -250,9 +250,11 @@ export const tests = {
         const silent = () => Promise.all([b, second].map((page) => page.waitForSelector(".call-card", SILENCED)));
         await a.click(CALL);
         await rings();
-        await b.click('.call-card button:has-text("Not now")');
+        await Promise.all([
+            a.waitForSelector('.call-status:has-text("Beat Lüthi can’t talk right now.")'),
+            b.click('.call-card button:has-text("Not now")'),
+        ]);
         await silent();
-        await a.waitForSelector('.call-status:has-text("Beat Lüthi can’t talk right now.")');
         await a.waitForSelector(".call", { state: "detached" });
 
         await a.click(CALL);

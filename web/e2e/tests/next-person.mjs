@@ -47,6 +47,10 @@ export const tests = {
         await page.click(
             '[role="alertdialog"] button:has-text("Sign out"), [role="dialog"] button:has-text("Sign out")',
         );
+        // On a busy machine, the new account is still saving its keys, and the dialog asks again.
+        const question = page.getByText("could not confirm in time");
+        await question.or(page.locator('input[name="password"]')).waitFor();
+        if (await question.isVisible()) await page.click('.dlg footer button:has-text("Sign out")');
         await page.waitForSelector('input[name="password"]');
         if (new URL(page.url()).pathname !== "/")
             throw new Error(`the address still names what was open: ${page.url()}`);

@@ -68,7 +68,8 @@ async function swap(desk, phone) {
     await look(phone, "oncall-phone-now");
     await phone.getByRole("button", { name: "Mirjam Oberholzer" }).click();
     await phone.getByText("Im Dienst: IT operations").waitFor();
-    await phone.keyboard.press("Escape");
+    // The dialog removes its entry in the history, which would undo the loading of a page.
+    await Promise.all([phone.waitForEvent("framenavigated"), phone.keyboard.press("Escape")]);
     await open(phone, "IT operations");
     await look(phone, "oncall-phone-rota");
     await press(phone, "Annehmen");
@@ -157,6 +158,7 @@ async function roster({ server, browser }) {
     await field(desk, "Name").fill("Cardiology");
     await field(desk, "N (30×)").fill("22-7");
     await field(desk, "Meier, Anna").selectOption(anna.id);
+    await press(desk, "The empty ones are time off");
     await desk.getByText("New shifts: 30.").waitFor();
     await desk.getByText("Uncovered hours").waitFor();
     await look(desk, "roster-preview");
@@ -179,7 +181,51 @@ async function roster({ server, browser }) {
     await desk.getByText("On duty: Cardiology").waitFor();
 }
 
+async function weeklyRota({ server, browser }) {
+    const { mirjam } = await prepare(server);
+    const desk = await browser.visit(server, DESKTOP);
+    await signIn(desk, mirjam);
+    await open(desk, "Alerts");
+    await open(desk, "On call");
+    const day = (ahead) => new Date(Date.now() + ahead * 86_400_000).toISOString().slice(0, 10);
+    const upload = async (start) => {
+        const rows = [
+            "Week of;Duty;Approved by",
+            `${day(start)};Anna Meier;Ben Caduff`,
+            `${day(start + 7)};Ben Caduff;Anna Meier`,
+        ];
+        await press(desk, "Import roster");
+        await desk.setInputFiles('input[name="roster"]', {
+            name: "weeks.csv",
+            mimeType: "text/csv",
+            buffer: Buffer.from(rows.join("\n")),
+        });
+    };
+    await upload(-1);
+    await field(desk, "Name").fill("Facilities");
+    await desk.getByText("These dates are weeks apart").waitFor();
+    await field(desk, "Days for each date").selectOption("7");
+    await field(desk, "Column C").selectOption("left_out");
+    await desk.getByText("C: Approved by").waitFor();
+    await press(desk, "The empty ones last all day");
+    await desk.getByText("New shifts: 14.").waitFor();
+    await desk.getByText("The next 24 hours change").waitFor();
+    await look(desk, "roster-weeks");
+    await press(desk, "Publish");
+    await desk.getByText("Imported shifts until").waitFor();
+
+    await upload(13);
+    await desk.getByText("New shifts: 14. Removed shifts: 0.").waitFor();
+    await desk.getByText("The next 24 hours stay").waitFor();
+    await field(desk, "First day to replace").fill(day(11));
+    await desk.getByText("New shifts: 14. Removed shifts: 2.").waitFor();
+    await look(desk, "roster-weeks-next");
+}
+
 export const tests = {
+    "a planner points at the columns of a weekly roster once": Object.assign(weeklyRota, {
+        server: { registration: "closed" },
+    }),
     "a roster from Excel asks once, and says who is on duty": Object.assign(roster, {
         server: { registration: "closed" },
     }),

@@ -54,7 +54,7 @@ export const tests = {
         await page.getByLabel("Extensions that may be called").fill("4000 - 4999; 81");
         await page.getByLabel("Number for a test call").fill("4711");
         await page.getByRole("button", { name: "Save and call" }).click();
-        await page.getByText("Saved, but it does not work").waitFor();
+        await page.getByText("Saved, but the test failed").waitFor();
         await lookTwice("phone-system");
     },
 };

@@ -58,7 +58,7 @@ async function connectPhones(page, api) {
     await page.getByLabel("Ask for a PIN").check();
     await page.getByLabel("4 to 12 digits").fill("1234");
     await button(page, "Save").click();
-    await page.getByText("Saved, but it does not work").waitFor();
+    await page.getByText("Saved, but the test failed").waitFor();
 
     await open(page, "Places");
     await button(page, "Add a place").click();

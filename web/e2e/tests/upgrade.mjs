@@ -55,7 +55,7 @@ async function keysOfBeforeTheKeyring(world) {
     await look(b, "upgrade-reminder");
     await b.click('.bar button:has-text("Enter password")');
     await b.fill('.dlg input[type="password"]', beat.password);
-    await b.click('.dlg footer button:has-text("Confirm")');
+    await b.click(".dlg footer .btn.pri");
     await passwordIsEnough(b, beat);
 
     // Anna has only her recovery key, and needs it one last time.

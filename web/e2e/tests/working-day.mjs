@@ -78,6 +78,7 @@ export const tests = {
             return [image.naturalWidth, ...[300, 680].map((x) => context.getImageData(x, 5, 1, 1).data[0])];
         });
         assert.deepEqual(seen, [683, 0, 255]);
+        assert.equal(await page.getAttribute(".picture img", "alt"), "photo.png");
 
         await attach(page, "letter.pdf", pdf, "application/pdf");
         await page.press(FIELD, "Enter");

@@ -14,7 +14,6 @@ const IN_COMMENTS = [
     [/\bpilot\b/i, "node selector"],
     [/\bso many\b/i, "at most N"],
     [/\btaste\b/i, "preferences"],
-    [/\btelephone\b/i, "phone"],
     [/\b(is|are|was|been) told\b/i, "is notified"],
     [/\bupto\b/i, "up to"],
     [/\bwhat (came|becomes) of\b/i, "the result"],

@@ -61,6 +61,12 @@ export interface OwnProfile {
     avatar: string | null;
 }
 
+interface Unsent {
+    key: string;
+    text: string;
+    isOnItsWay?: boolean;
+}
+
 /** The SDK's store of rooms and recent messages. Events of unencrypted rooms are not encrypted in it. */
 function createSyncStore(): sdk.IndexedDBStore {
     const workerFactory = (): Worker =>
@@ -105,7 +111,11 @@ export class AlphornClient {
     readonly storageFull = new WritableStore(false);
     /** Called when there is free space again. The page has to be reloaded, because syncing stopped. */
     onStorageRecovered: () => Promise<void> = () => Promise.resolve();
-    #stopped = false;
+    /** Answers to alerts, and ticks, that the server does not have. */
+    readonly unsentActions = new WritableStore<readonly Unsent[]>([]);
+    readonly #lifetime = new AbortController();
+    /** Aborted when this page no longer uses the session. */
+    readonly stopped = this.#lifetime.signal;
     #hourlyTimer: ReturnType<typeof setInterval> | undefined;
     readonly #onEnded: (forNow: boolean) => void;
     #roomListCache: RoomListCache | null = null;
@@ -228,7 +238,7 @@ export class AlphornClient {
         ]);
         stopSyncOnKeyStoreFailure(
             this.sdk,
-            () => this.#stopped,
+            () => this.stopped.aborted,
             () => void this.#recoverStorage(),
         );
         this.keySharing.start();
@@ -322,9 +332,10 @@ export class AlphornClient {
     }
 
     /** What the user has written, and only this device has. `key` is that of the composer. */
-    unsent(): { key: string; text: string; isOnItsWay?: boolean }[] {
+    unsent(): Unsent[] {
         const waiting = (this.outbox?.getSnapshot() ?? []).filter((item) => item.state !== "sent");
         return [
+            ...this.unsentActions.getSnapshot(),
             ...waiting.map(({ roomId, content, state }) => ({
                 key: roomId,
                 text: String(content.body ?? "…"),
@@ -342,7 +353,7 @@ export class AlphornClient {
 
     /** Closes all stores and keeps the data. */
     async stop(): Promise<void> {
-        this.#stopped = true;
+        this.#lifetime.abort();
         clearInterval(this.#hourlyTimer);
         await this.#starting?.catch(logged("client"));
         this.keyring?.stop();
@@ -378,7 +389,7 @@ export class AlphornClient {
     }
 
     async deleteLocalData(): Promise<void> {
-        this.#stopped = true;
+        this.#lifetime.abort();
         clearInterval(this.#hourlyTimer);
         await this.#starting?.catch(logged("client"));
         this.keyring?.stop();
@@ -413,10 +424,10 @@ export class AlphornClient {
     async #recoverStorage(): Promise<void> {
         if (this.storageFull.getSnapshot()) return;
         this.storageFull.set(true);
-        while (!this.#stopped && !(await this.outbox.recoverStorage().catch(logged("client", false)))) {
+        while (!this.stopped.aborted && !(await this.outbox.recoverStorage().catch(logged("client", false)))) {
             await new Promise((resolve) => setTimeout(resolve, STORAGE_RETRY_MS));
         }
-        if (this.#stopped) return;
+        if (this.stopped.aborted) return;
         await this.drafts.flush().catch(logged("client"));
         await this.onStorageRecovered();
     }

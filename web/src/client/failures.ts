@@ -6,6 +6,12 @@ export type FailureKind =
     | "password-not-allowed"
     | "password-expired"
     | "cannot-call"
+    | "two-calls"
+    | "call-no-server"
+    | "call-overload"
+    | "call-full"
+    | "call-socket"
+    | "call-media"
     | "logon-restricted"
     | "directory-unavailable"
     | "directory-disabled"
@@ -21,6 +27,8 @@ export type FailureKind =
     | "server-refused"
     | "missing-label"
     | "class-rule"
+    | "calls-forbidden"
+    | "invite-blocked"
     | "policy-server"
     | "moved"
     | "move-not-offered"
@@ -63,6 +71,7 @@ const KIND_BY_ERRCODE: Record<string, FailureKind> = {
     M_USER_LOCKED: "locked-account",
     M_USER_SUSPENDED: "suspended-account",
     M_LIMIT_EXCEEDED: "too-many",
+    M_INVITE_BLOCKED: "invite-blocked",
     M_NOT_FOUND: "not-found",
     M_TOO_LARGE: "too-large",
     M_USER_IN_USE: "name-taken",
@@ -113,6 +122,7 @@ interface ErrorBody {
     "io.alphorn.missing_label"?: unknown;
     /** The name of the class that does not allow something. */
     "io.alphorn.class"?: unknown;
+    "io.alphorn.calls_forbidden"?: unknown;
 }
 
 export function failureOf(errcode: unknown, retryAfterMs?: unknown, reason?: unknown): Failure {
@@ -142,6 +152,7 @@ export function toFailure(error: unknown): Failure {
         httpStatus?: number;
     };
     if (data?.["io.alphorn.missing_label"]) return new Failure("missing-label");
+    if (data?.["io.alphorn.calls_forbidden"]) return new Failure("calls-forbidden");
     if (data?.["io.alphorn.class"]) return new Failure("class-rule");
     if (errcode) return failureOf(errcode, data?.retry_after_ms, data?.["io.alphorn.reason"]);
     if (name === "ConnectionError" || name === "TypeError" || name === "AbortError") return new Failure("offline");

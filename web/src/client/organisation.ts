@@ -18,16 +18,18 @@ export class OrganisationStore extends Store<Organisation> {
         }
     }
 
-    async load(): Promise<void> {
-        try {
-            const response = await networkFetch(`${baseUrl()}/_alphorn/v1/organisation`);
-            if (!response.ok) return;
-            const body: unknown = await response.json();
-            this.set(parseOrganisation(body));
-            localStorage.setItem(STORAGE_KEY, JSON.stringify(body));
-        } catch (error) {
-            logFailure("organisation", error);
-            // The stored copy remains: it is needed when no server answers.
-        }
+    /** After a failure the stored copy remains: it is needed when no server answers. */
+    load(): Promise<void> {
+        return this.store().catch((error: unknown) => logFailure("organisation", error));
+    }
+
+    /** Like `load`, but throws unless the response is stored. */
+    async store(): Promise<void> {
+        const response = await networkFetch(`${baseUrl()}/_alphorn/v1/organisation`);
+        if (!response.ok) throw new TypeError(`no organisation: ${response.status}`);
+
+        const body: unknown = await response.json();
+        this.set(parseOrganisation(body));
+        localStorage.setItem(STORAGE_KEY, JSON.stringify(body));
     }
 }

@@ -6,7 +6,7 @@ import { pause, type Runtime } from "./runtime.ts";
 
 const TOO_MANY_REQUESTS = 429;
 
-/** Together about five minutes. */
+/** Together five to ten minutes. */
 const ATTEMPTS_MAX = 20;
 const BACKOFF_MIN_MS = 250;
 const BACKOFF_MAX_MS = 15_000;

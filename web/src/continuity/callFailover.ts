@@ -2,11 +2,10 @@
 
 import type { NodeSelector } from "./nodeSelector.ts";
 import { pause, type Runtime } from "./runtime.ts";
+import { RECONNECT_TIMEOUT_MS } from "../model/callState.ts";
 import { logged } from "../model/failureLog.ts";
 
-/** A call that cannot be connected again within this time is over. */
-const RECONNECT_TIMEOUT_MS = 120_000;
-/** The same for the first connection, for which the user is waiting. */
+/** How long the first connection is tried, for which the user is waiting. */
 const CONNECT_TIMEOUT_MS = 20_000;
 const CHECK_INTERVAL_MS = 50;
 const RETRY_PAUSE_MS = 100;
@@ -35,6 +34,8 @@ export interface CallHooks {
     isAnybodyMissing(): boolean;
     /** Whether an error of `open` means that no node would admit the user. */
     isRefusal(error: unknown): boolean;
+    /** Whether an error of `open` means that the server is busy, which is worth a longer wait. */
+    isOverload(error: unknown): boolean;
 }
 
 export type CallNodes = Pick<NodeSelector, "current" | "nodeFailed" | "waitForNode" | "probeOften">;
@@ -42,6 +43,7 @@ export type CallNodes = Pick<NodeSelector, "current" | "nodeFailed" | "waitForNo
 export class CallFailover {
     readonly #stop = new AbortController();
     #current: { node: string; connection: CallConnection } | null = null;
+    #startedAt = 0;
     #deadline = 0;
     #failures = 0;
     #replacedAt = Number.NEGATIVE_INFINITY;
@@ -58,7 +60,8 @@ export class CallFailover {
         const probeNormally = this.nodes.probeOften(
             (node) => this.#current?.node === node && this.#current.connection.isAudible(),
         );
-        this.#deadline = this.runtime.elapsed() + CONNECT_TIMEOUT_MS;
+        this.#startedAt = this.runtime.elapsed();
+        this.#deadline = this.#startedAt + CONNECT_TIMEOUT_MS;
         try {
             while (!signal.aborted && this.#remainingMs() > 0) {
                 const node = await this.nodes
@@ -113,6 +116,9 @@ export class CallFailover {
             this.#deadline = this.runtime.elapsed() + RECONNECT_TIMEOUT_MS;
             return end;
         } catch (error) {
+            if (this.hooks.isOverload(error))
+                this.#deadline = Math.max(this.#deadline, this.#startedAt + RECONNECT_TIMEOUT_MS);
+
             return this.hooks.isRefusal(error) ? "removed" : "lost";
         } finally {
             this.#current = null;

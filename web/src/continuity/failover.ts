@@ -50,8 +50,9 @@ class FailoverRequest {
         for (;;) {
             if (signal?.aborted) throw signal.reason;
             const patience = policy.waitsForNode ? null : NODE_WAIT_TIMEOUT_MS;
-            if (!policy.repeatable) await this.#nodeSelector.confirmAlive();
+            if (policy.needsLiveNode) await this.#nodeSelector.confirmAlive();
             const node = await this.#nodeSelector.waitForNode(patience, signal);
+            if (signal?.aborted) throw signal.reason;
             let response: Response;
             try {
                 response = await this.#attempt(node);

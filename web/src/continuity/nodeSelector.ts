@@ -26,7 +26,7 @@ const PROBE_TIMEOUT_MAX_MS = 5_000;
 /** Only a probe shows that a single node has been joined by others. */
 const NODE_LIST_AGE_MAX_MS = 30_000;
 
-/** Aborts an attempt because another node is used now. */
+/** Aborts an attempt so that it is repeated, usually because another node is used now. */
 export class NodeSwitchedError extends Error {
     override name = "Moved";
 }
@@ -423,6 +423,10 @@ export class NodeSelector {
     }
 
     #markAlive(url: string): void {
+        // After a gap, a long poll can wait for minutes on a dead connection, and a call needs its events and keys at once.
+        if (!this.#alive && this.#calls.size > 0)
+            for (const attempt of [...this.#running]) if (attempt.longPoll) attempt.abort(new NodeSwitchedError());
+
         this.#current = url;
         this.#alive = true;
         this.#aliveAt = this.#runtime.elapsed();

@@ -31,6 +31,8 @@ const REPEATABLE_POSTS: readonly RegExp[] = [
 export interface RequestPolicy {
     /** It may be repeated if there was no response. */
     repeatable: boolean;
+    /** It is only sent to a node that has just answered. A frozen one would raise an alert whenever it wakes up. */
+    needsLiveNode: boolean;
     /** It waits on the server, and moves as soon as another node is used. */
     longPoll: boolean;
     /** It waits until a node answers. Other requests fail after a short time. */
@@ -52,6 +54,7 @@ export function policyFor(method: string, path: string, body?: unknown): Request
     const longPoll = /\/sync$/.test(plain) && /^\/_matrix\/client\//.test(plain);
     return {
         repeatable,
+        needsLiveNode: !repeatable || (verb === "POST" && plain.endsWith("/v1/alerts")),
         longPoll,
         waitsForNode: longPoll || /\/_matrix\/client\/versions$/.test(plain),
         streamed: reads && /\/media\/.*(download|thumbnail)\//.test(plain),

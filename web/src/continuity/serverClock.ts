@@ -27,6 +27,11 @@ export class ServerClock {
         return Math.abs(this.#offset) < MIN_CORRECTION_MS ? 0 : this.#offset;
     }
 
+    /** The difference however small it is, for times that the server compares with its own. */
+    get measuredOffset(): number {
+        return this.#offset;
+    }
+
     /** Learns from the `Date` header of a response. */
     learn(date: string | null, tookMs: number): void {
         if (!date || tookMs > RESPONSE_TIME_MAX_MS) return;

@@ -3,6 +3,7 @@
  * history has one additional entry while anything is open.
  */
 import { useEffect, useRef } from "react";
+import { goBack, inTurn, onTraversal, pushEntry } from "./browserHistory.ts";
 import { PHONE } from "./useMedia.ts";
 
 /** One dialog often opens when another closes: the entry is used again. */
@@ -11,38 +12,30 @@ const REUSE_MS = 120;
 const layers: { close: () => void }[] = [];
 /** The topmost history entry is the additional one. */
 let hasEntry = false;
-/** Leaves the additional entry, and is not caused by the user. */
-let leaving = false;
 
-function addEntry(): void {
-    if (hasEntry || layers.length === 0) return;
-    hasEntry = true;
-    history.pushState({ layer: true }, "");
+function updateEntry(): void {
+    const needsEntry = layers.length > 0;
+    if (hasEntry === needsEntry) return;
+
+    hasEntry = needsEntry;
+    if (needsEntry) pushEntry();
+    else goBack(1);
 }
 
-function removeEntry(): void {
-    if (!hasEntry || layers.length > 0) return;
-    hasEntry = false;
-    leaving = true;
-    history.back();
+function updateSoon(): void {
+    setTimeout(() => inTurn(updateEntry), REUSE_MS);
 }
 
 /** Before the client goes to another page: returns true if that page has to replace the additional entry. */
 export function takeHistoryEntry(): boolean {
     const had = hasEntry;
     hasEntry = false;
+    if (had) updateSoon();
     return had;
 }
 
-globalThis.addEventListener?.("popstate", () => {
-    if (leaving) {
-        leaving = false;
-        return;
-    }
-    if (!hasEntry) return;
-    hasEntry = false;
-    layers.at(-1)?.close();
-    setTimeout(addEntry, REUSE_MS);
+onTraversal(() => {
+    if (takeHistoryEntry()) layers.at(-1)?.close();
 });
 
 export function useCloseOnBack(open: boolean, close: () => void): void {
@@ -52,10 +45,10 @@ export function useCloseOnBack(open: boolean, close: () => void): void {
         if (!open || !matchMedia(PHONE).matches) return;
         const layer = { close: () => latest.current() };
         layers.push(layer);
-        addEntry();
+        inTurn(updateEntry);
         return () => {
             layers.splice(layers.indexOf(layer), 1);
-            setTimeout(removeEntry, REUSE_MS);
+            updateSoon();
         };
     }, [open]);
 }

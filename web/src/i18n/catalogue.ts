@@ -25,6 +25,7 @@ import type adminUpgrade from "./adminUpgrade.en.json";
 import type alerts from "./alerts.en.json";
 import type approvals from "./approvals.en.json";
 import type audit from "./audit.en.json";
+import type callOthers from "./callOthers.en.json";
 import type calls from "./calls.en.json";
 import type classes from "./classes.en.json";
 import type composer from "./composer.en.json";
@@ -34,6 +35,7 @@ import type details from "./details.en.json";
 import type drills from "./drills.en.json";
 import type deadlines from "./deadlines.en.json";
 import type evidence from "./evidence.en.json";
+import type folder from "./folder.en.json";
 import type incidents from "./incidents.en.json";
 import type rosters from "./rosters.en.json";
 import type sources from "./sources.en.json";
@@ -43,6 +45,7 @@ import type people from "./people.en.json";
 import type governance from "./governance.en.json";
 import type spaces from "./spaces.en.json";
 import type jump from "./jump.en.json";
+import type explore from "./explore.en.json";
 import type exporting from "./exporting.en.json";
 import type errors from "./errors.en.json";
 import type help from "./help.en.json";
@@ -67,6 +70,7 @@ import type setup from "./setup.en.json";
 import type shell from "./shell.en.json";
 import type signin from "./signin.en.json";
 import type sites from "./sites.en.json";
+import type telephones from "./telephones.en.json";
 import type timeline from "./timeline.en.json";
 import type trust from "./trust.en.json";
 
@@ -95,6 +99,7 @@ export interface Catalogue {
     alerts: typeof alerts;
     approvals: typeof approvals;
     audit: typeof audit;
+    callOthers: typeof callOthers;
     calls: typeof calls;
     classes: typeof classes;
     composer: typeof composer;
@@ -104,6 +109,7 @@ export interface Catalogue {
     drills: typeof drills;
     deadlines: typeof deadlines;
     evidence: typeof evidence;
+    folder: typeof folder;
     incidents: typeof incidents;
     onCall: typeof onCall;
     ringing: typeof ringing;
@@ -113,6 +119,7 @@ export interface Catalogue {
     governance: typeof governance;
     spaces: typeof spaces;
     jump: typeof jump;
+    explore: typeof explore;
     exporting: typeof exporting;
     errors: typeof errors;
     help: typeof help;
@@ -137,6 +144,7 @@ export interface Catalogue {
     shell: typeof shell;
     signin: typeof signin;
     sites: typeof sites;
+    telephones: typeof telephones;
     timeline: typeof timeline;
     trust: typeof trust;
 }

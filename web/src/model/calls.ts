@@ -1,4 +1,4 @@
-/** Calls in rooms: who takes part, when they ring, and what became of them. Pure. */
+/** Calls in rooms: who takes part, and who is invited. Pure. */
 import { CALL_MEMBER, CALL_NOTIFICATION } from "./callDuration.ts";
 
 export { CALL_MEMBER, CALL_NOTIFICATION };
@@ -127,47 +127,10 @@ export function isRinging(
     );
 }
 
-export type CallOutcome = "made" | "answered" | "declined" | "missed";
-
-export interface PastCall {
-    eventId: string;
-    caller: string;
-    at: number;
-    video: boolean;
-    outcome: CallOutcome;
-}
-
-/** The calls that the events of a room contain, oldest first. The events have to be in their order. */
-export function pastCalls(events: readonly CallEvent[], me: string): PastCall[] {
-    const calls: PastCall[] = [];
-    const participants = new Set<string>();
-    // Joining after everybody has left starts a new call, and does not answer the last one.
-    let running: PastCall | undefined;
-    for (const event of events) {
-        const invitation = parseInvitation(event);
-        if (invitation) {
-            const { eventId, caller, at, video } = invitation;
-            calls.push({ eventId, caller, at, video, outcome: caller === me ? "made" : "missed" });
-            running = calls.at(-1);
-            continue;
-        }
-        if (parseCallMember(event)) participants.add(event.sender);
-        else if (event.type === CALL_MEMBER || event.type === STICKY_CALL_MEMBER) {
-            participants.delete(event.sender);
-            if (participants.size === 0) running = undefined;
-        }
-        if (event.sender !== me) continue;
-        const declined = declinedInvitation(event);
-        const call = declined ? calls.find((one) => one.eventId === declined) : running;
-        if (call?.outcome !== "missed") continue;
-        if (declined) call.outcome = "declined";
-        else if (parseCallMember(event)) call.outcome = "answered";
-    }
-    return calls;
-}
-
 /** How a device joins a call. */
 export interface JoinOptions {
     microphone: boolean;
     camera: boolean;
+    /** The invitation that the first participant sends. By default, only a direct call rings. */
+    announce?: "ring" | "notification" | "none";
 }

@@ -16,11 +16,14 @@ export interface KeyUse {
     hasLeaver: boolean;
     /** A host has removed somebody who has the key. */
     hasExpelled: boolean;
+    /** A newcomer or leaver is a phone. Its keys are known to the server, which sees all packets. */
+    involvesTelephone?: boolean;
 }
 
 /** Returns the time until the key has to be replaced, or null if it stays. */
-export function rotationDueIn({ ageMs, devices, hasNewcomer, hasLeaver, hasExpelled }: KeyUse): number | null {
-    if (hasExpelled) return 0;
+export function rotationDueIn(use: KeyUse): number | null {
+    const { ageMs, devices, hasNewcomer, hasLeaver } = use;
+    if (use.hasExpelled || use.involvesTelephone) return 0;
     if (devices <= SMALL_CALL_MAX) return hasLeaver || (hasNewcomer && ageMs > SHARED_WITH_NEWCOMERS_MS) ? 0 : null;
     const remainingMs = Math.max(0, LARGE_CALL_INTERVAL_MS - ageMs);
     return hasLeaver || (hasNewcomer && remainingMs === 0) ? remainingMs : null;

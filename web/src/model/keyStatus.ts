@@ -9,7 +9,7 @@ export interface LockView {
     password: boolean;
     /** The password of this sign-in is not the one that unlocks. */
     passwordChanged: boolean;
-    /** It was not changed in a directory, so the person has probably forgotten the previous one. */
+    /** It was reset, and not changed in a directory or an app, so the person has probably forgotten the previous one. */
     wasForgotten?: boolean;
     /** The ids of the passkeys that unlock. */
     passkeys: readonly string[];

@@ -40,9 +40,9 @@ export function parseOrganisation(body: unknown): Organisation {
     };
 }
 
-/** A `tel:` URL. */
+/** A `tel:` URL. The zero in "+41 (0)31" is not dialled. */
 export function phoneUrl(phone: string): string {
-    return `tel:${phone.replace(/[^0-9+*#,]/g, "")}`;
+    return `tel:${phone.replace(/^(\s*(?:\+|00)\d+\s*)\(0\)/, "$1").replace(/[^0-9+*#,]/g, "")}`;
 }
 
 /** Splits a text at its phone number: "IT service desk, 4455". Null if it contains none. */

@@ -1,4 +1,5 @@
 /** What the page and the service worker share for notifications while the client is closed. Pure. */
+import { parseListedCall } from "./callList.ts";
 import { cleanName, localpart } from "./names.ts";
 
 export const PUSH_API = "/_alphorn/v1/push";
@@ -16,6 +17,8 @@ export interface PushSettings {
     sounds: boolean;
     /** `from` contains `{name}` and `{room}`, and `priority` contains `{from}`. */
     texts: Record<"from" | "priority" | "newMessage" | "invitation" | "activated", string>;
+    /** Missing in settings that an older version has saved. */
+    callTexts?: Record<"ringing" | "missed" | "answered" | "declined" | "made", string>;
 }
 
 /** The newest message key of one sender in one room. */
@@ -61,13 +64,28 @@ function fill(text: string, values: Record<string, string>): string {
 export function describePush(
     push: Push,
     content: Record<string, unknown> | undefined,
-    { texts, showsText }: PushSettings,
+    { texts, callTexts, showsText }: PushSettings,
 ): { title: string; body: string } {
     const name = cleanName(push.sender_display_name, localpart(push.sender ?? "@Alphorn:"));
     const from = push.room_name ? fill(texts.from, { name, room: cleanName(push.room_name, "…") }) : name;
     const title = push["io.alphorn.priority"] ? fill(texts.priority, { from }) : from;
     if (push.membership === "invite") return { title, body: texts.invitation };
+    if (content?.notification_type && callTexts) return { title, body: callTexts.made };
     const hasSpoiler = String(content?.formatted_body).includes("data-mx-spoiler");
     const text = showsText && !hasSpoiler && typeof content?.body === "string" ? content.body : undefined;
     return { title, body: cleanName(text?.replace(/^(> .*\n)+\n/, ""), texts.newMessage, BODY_LENGTH_MAX) };
+}
+
+/** The service worker knows only the device's clock, which may be fast by this much. */
+const CLOCK_ERROR_MS = 5 * 60_000;
+
+/** The notification for a change of a call. A push that has waited for a long time does not ring. */
+export function describeCallPush(
+    push: Push,
+    settings: PushSettings,
+    now: number,
+): { title: string; body: string; rings: boolean } {
+    const outcome = parseListedCall(push.content, now - CLOCK_ERROR_MS)?.outcome ?? "missed";
+    const { title } = describePush(push, undefined, settings);
+    return { title, body: settings.callTexts?.[outcome] ?? "📞", rings: outcome === "ringing" };
 }

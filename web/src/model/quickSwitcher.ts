@@ -35,7 +35,7 @@ function initialsMatch(words: readonly string[], typed: string): boolean {
 
 export function rankRooms(rooms: readonly RoomSummary[], typed: string, most: number): RoomSummary[] {
     return rooms
-        .filter((room) => !room.isSpace && room.membership === "join")
+        .filter((room) => !room.isSpace && !room.isPhoneCall && room.membership === "join")
         .map((room) => ({ room, score: matchScore(room.name, typed) }))
         .filter(({ score }) => score > 0)
         .sort((a, b) => b.score - a.score || b.room.lastAt - a.room.lastAt)

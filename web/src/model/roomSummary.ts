@@ -45,6 +45,8 @@ export interface RoomSummary {
     preview: Preview | null;
     typing: readonly string[];
     isSpace: boolean;
+    /** It only carries a call to a phone, so nobody reads its chat. */
+    isPhoneCall?: boolean;
     /** The room that replaced this one. */
     successor?: string | null;
     /** Messages disappear after some time. */
@@ -90,6 +92,7 @@ export function filterRooms(
     return rooms.filter((room) => {
         // The old room is hidden for members of the new one.
         if (room.successor && joined.has(room.successor)) return false;
+        if (room.isPhoneCall) return false;
         if (room.isSpace && room.membership !== "invite") return false;
         if (inside && room.membership !== "invite" && !inside.has(room.id)) return false;
         if (filter === "unread" && !isUnread(room) && room.membership !== "invite") return false;

@@ -152,6 +152,7 @@ export type StateChange =
               | "pinned"
               | "powers"
               | "residency"
+              | "phoned"
               | "knocked";
       }
     /** The duration is known once everybody has left. */

@@ -58,7 +58,15 @@ export function LoadError({ why }: { why?: "unkept" | "full" }) {
                     </Button>
                 }
             >
-                {t(why === "unkept" ? "shell.unkeptText" : why === "full" ? "shell.fullText" : "shell.failedText")}
+                {t(
+                    !isSecureContext
+                        ? "shell.insecureText"
+                        : why === "unkept"
+                          ? "shell.unkeptText"
+                          : why === "full"
+                            ? "shell.fullText"
+                            : "shell.failedText",
+                )}
             </EmptyState>
         </main>
     );

@@ -1,4 +1,4 @@
-/** Says that the password itself goes to the server, before it does. */
+/** Says that the password itself would go to the server, and asks whether it may. */
 import { useEffect } from "react";
 import { sendingNotice } from "../client/session/passwordProof.ts";
 import { Button } from "../design/Button.tsx";
@@ -8,21 +8,32 @@ import { useTranslation } from "./useTranslation.ts";
 export function SendingNotice() {
     const t = useTranslation();
     const notice = useStore(sendingNotice);
-    useEffect(() => {
-        if (notice && !notice.shownAt) sendingNotice.set({ ...notice, shownAt: performance.now() });
-    }, [notice]);
-    useEffect(() => () => sendingNotice.set(null), []);
+    useEffect(
+        () => () => {
+            sendingNotice.getSnapshot()?.answer?.(false);
+            sendingNotice.set(null);
+        },
+        [],
+    );
     if (!notice) return null;
+
+    const { reason, user, answer } = notice;
     return (
-        <p className="notice" role="status">
-            <span className="grow">
-                {t(notice.reason === "directory" ? "signin.sentToDirectory" : "signin.sentOnce")}
-            </span>
-            {notice.isWaiting && (
-                <Button size="small" onClick={() => sendingNotice.set(null)}>
-                    {t("signin.doNotSend")}
-                </Button>
+        <div className="stack" role="alert">
+            <p className="notice">{t(reason === "directory" ? "signin.sentToDirectory" : "signin.sentOnce")}</p>
+            {answer && (
+                <>
+                    {user && (
+                        <p>
+                            {t("signin.user")}: <b>{user}</b>
+                        </p>
+                    )}
+                    <div className="row wrap">
+                        <Button onClick={() => answer(true)}>{t("signin.send")}</Button>
+                        <Button onClick={() => answer(false)}>{t("signin.doNotSend")}</Button>
+                    </div>
+                </>
             )}
-        </p>
+        </div>
     );
 }

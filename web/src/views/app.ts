@@ -32,6 +32,10 @@ class App extends Store<AppState> {
     signInFailure: Failure | null = null;
     /** The number of unsent messages that were deleted when the server ended the session. */
     lostMessages = 0;
+    /** An answer to an alert was still on its way when the session ended. */
+    hasUnsentAnswer = false;
+    /** Hangs up, so that no call outlasts its session. The views of calls set it when they are loaded. */
+    endCalls: (() => Promise<void>) | undefined;
     #continuity!: Continuity;
     #loadShell!: () => Promise<unknown>;
     #tabLock: TabLock | null = null;
@@ -116,6 +120,7 @@ class App extends Store<AppState> {
         if (state.status !== "ready") return;
         this.#client = null;
         this.set({ status: "starting" });
+        await this.endCalls?.();
         await state.client.signOut();
         this.#tabLock?.release();
         await clearBrowserData();
@@ -147,7 +152,10 @@ class App extends Store<AppState> {
             // Loaded at the same time as the client.
             const shell = this.#loadShell().catch(logged("app", null));
             const { AlphornClient } = await loadWithRetry(() => import("../client/client.ts"));
-            client = new AlphornClient(session, this.#continuity, (forNow) => void this.#onSessionEnded(forNow));
+            client = new AlphornClient(session, this.#continuity, (forNow) => {
+                // While signing out, late requests are refused. A sign-in form would lose its input with the reload.
+                if (this.#client === client) void this.#onSessionEnded(forNow);
+            });
             this.#client = client;
             const recentRooms = session.fresh && client.showRecentRooms();
             if (session.fresh) {
@@ -193,6 +201,7 @@ class App extends Store<AppState> {
         const client = this.#client;
         this.#client = null;
         this.set({ status: "other-tab" });
+        void this.endCalls?.();
         if (isStolen) {
             // What this page remembers is outdated, and must not reach the stores.
             client?.outbox?.stop();
@@ -226,7 +235,9 @@ class App extends Store<AppState> {
         const state = this.getSnapshot();
         if (state.status === "signed-out") return;
         this.#client = null;
+        void this.endCalls?.();
         const again = forNow ? ((await loadSession().catch(logged("app", null))) ?? undefined) : undefined;
+        this.hasUnsentAnswer = state.status === "ready" && state.client.unsentActions.getSnapshot().length > 0;
         this.lostMessages = state.status === "ready" && !again ? state.client.unsent().length : 0;
         this.set({ status: "signed-out", ended: true, again });
         if (state.status === "ready") await (again ? state.client.stop() : state.client.deleteLocalData());

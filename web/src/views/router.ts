@@ -1,22 +1,46 @@
 /** The current route. */
 import { formatRoute, parseRoute, type Route } from "../model/route.ts";
 import { Store } from "../model/store.ts";
+import { goBack, inTurn, onTraversal, pushEntry, trail } from "../design/browserHistory.ts";
 import { takeHistoryEntry } from "../design/closeOnBack.ts";
+import { PHONE } from "../design/useMedia.ts";
+
+/** With "replace", the current page is finished, and Back does not return to it. */
+type Move = "push" | "replace";
+
+/** On phones, pages are a stack: returns how many entries the way to this path removes. */
+function stepsBack(path: string, how: Move): number {
+    const before = trail();
+    if (before.length === 0 || !matchMedia(PHONE).matches) return 0;
+    if (before.includes(path) || how === "push") return before.indexOf(path) + 1;
+
+    // A finished form takes its dialog and its earlier steps with it.
+    const isBelowPrevious = (page: string): boolean => `${page}/`.startsWith(`${before[0]}/`);
+    return Number(isBelowPrevious(location.pathname) && !isBelowPrevious(path));
+}
+
+function setAddress(path: string, how: Move): void {
+    if (path === location.pathname) return;
+
+    // A dialog that kept its entry would go back when it closes, and so leave the new page.
+    const hadDialogEntry = takeHistoryEntry();
+    const steps = stepsBack(path, how);
+
+    if (steps > 0) {
+        goBack(steps);
+        inTurn(() => setAddress(path, how));
+    } else if (how === "push" && !hadDialogEntry) pushEntry(path);
+    else history.replaceState(history.state, "", path);
+}
 
 class Router extends Store<Route> {
     constructor() {
         super(parseRoute(location.pathname));
-        addEventListener("popstate", () => this.set(parseRoute(location.pathname)));
+        onTraversal(() => this.set(parseRoute(location.pathname)));
     }
 
-    go(route: Route, how: "push" | "replace" = "push"): void {
-        const path = formatRoute(route);
-        if (path !== location.pathname) {
-            // A dialog that kept its entry would go back when it closes, and so leave the new page.
-            const hadDialogEntry = takeHistoryEntry();
-            if (how === "push" && !hadDialogEntry) history.pushState(null, "", path);
-            else history.replaceState(null, "", path);
-        }
+    go(route: Route, how: Move = "push"): void {
+        inTurn(() => setAddress(formatRoute(route), how));
         this.set(route);
     }
 }

@@ -14,6 +14,8 @@ import {
     WEB_PUSH,
 } from "../model/push.ts";
 import { CLIENT_PATHS } from "../model/route.ts";
+import { CALL_LIST } from "../model/callList.ts";
+import { closeCall, showCall } from "./callNotification.ts";
 import { decrypt } from "./decrypt.ts";
 
 declare const self: ServiceWorkerGlobalScope;
@@ -62,6 +64,7 @@ async function isHandledByPage(push: Push): Promise<boolean> {
     const isSafari = (await self.registration.pushManager.getSubscription())?.endpoint.includes(".apple.com/");
     if (isSafari) return false;
     if (windows.some((one) => one.focused)) return true;
+    if (push.type === CALL_LIST) return false;
     await pause(PAGE_MS);
     const shown = await self.registration.getNotifications({ tag: push.room_id });
     return shown.some((one) => (one.data as { eventId?: unknown } | null)?.eventId === push.event_id);
@@ -78,7 +81,9 @@ export async function receivePush(push: Push, files: readonly string[]): Promise
         await post(`/_matrix/client/unstable/${WEB_PUSH}/pushers/ack`, push, headers);
         return self.registration.showNotification("Alphorn", { body: settings.texts.activated, icon: ICON });
     }
-    if (!(await isHandledByPage(push))) await show(push, settings, keys, files);
+    const isHandled = await isHandledByPage(push);
+    if (push.type === CALL_LIST) await (isHandled ? closeCall(push) : showCall(push, settings, ICON));
+    else if (!isHandled) await show(push, settings, keys, files);
     const alert = push.content?.["io.alphorn.alert"] as { id?: string; notice?: string } | undefined;
     const isAlert = alert?.notice === "alert" && push.sender === session.userId.replace(/^@[^:]*/, "@_alerts");
     // The access token may have expired, and refreshing it here would race with the page.

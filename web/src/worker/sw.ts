@@ -40,6 +40,7 @@ self.addEventListener("message", (event) => {
     const kind = (event.data as { kind?: unknown } | null)?.kind;
     if (kind === "tidy") event.waitUntil(tidy());
     if (kind === "refresh") event.waitUntil(compare());
+    if (kind === "check") event.waitUntil(check().then((state) => event.ports[0]?.postMessage(state)));
 });
 
 self.addEventListener("fetch", (event) => {
@@ -93,6 +94,19 @@ async function fill(): Promise<void> {
     } catch (error) {
         await caches.delete(name);
         throw error;
+    }
+}
+
+/** Says whether every file is stored, after fetching those that have been deleted. */
+async function check(): Promise<"stored" | "storage" | "pending"> {
+    try {
+        const cache = await caches.open(cacheName(shell.version));
+        const stored = new Set((await cache.keys()).map(({ url }) => new URL(url).pathname));
+
+        await Promise.all(shell.files.filter((path) => !stored.has(path)).map((path) => put(cache, path)));
+        return "stored";
+    } catch (error) {
+        return (error as Error).name === "QuotaExceededError" ? "storage" : "pending";
     }
 }
 

@@ -3,7 +3,7 @@ import { CallFailover, type ConnectionEnd } from "../../src/continuity/callFailo
 import { advance, memoryContinuity, SimCluster } from "./simulation.ts";
 
 /** A call in a hidden page, connected to the first node. */
-async function startCall(size = 3) {
+async function startCall(size = 3, joinError?: string) {
     const cluster = new SimCluster(size);
     const { nodeSelector } = memoryContinuity(cluster);
     nodeSelector.start();
@@ -22,7 +22,7 @@ async function startCall(size = 3) {
                 cluster
                     .runtime()
                     .fetch(node)
-                    .then(() => void call.open.add(node)),
+                    .then(() => (joinError ? Promise.reject(new Error(joinError)) : void call.open.add(node))),
             ended: new Promise((resolve) => {
                 call.end = resolve;
             }),
@@ -33,10 +33,11 @@ async function startCall(size = 3) {
         onInterrupted: () => undefined,
         isAnybodyMissing: () => call.missing,
         isRefusal: () => false,
+        isOverload: () => joinError === "overload",
     });
     void failover.run().then((outcome) => Object.assign(call, { outcome }));
     await advance(6_000);
-    return Object.assign(call, { failover });
+    return Object.assign(call, { failover, nodeSelector });
 }
 
 const ANOTHER_NODE = [expect.stringMatching(/node[23]/)];
@@ -83,6 +84,32 @@ describe("a call", () => {
         expect(call.outcome).toBeNull();
         await advance(2_000);
         expect(call.outcome).toBe("lost");
+    });
+
+    it("repeats a long poll that began before a gap", async () => {
+        const call = await startCall(1);
+        const abort = vi.fn();
+        call.nodeSelector.track({ url: "http://node1", longPoll: true, repeatable: true, urgent: false, abort });
+
+        call.cluster.node(0).state = "frozen";
+        call.end("lost");
+        await advance(60_000);
+        expect(abort).not.toHaveBeenCalled();
+
+        call.cluster.node(0).state = "up";
+        await advance(10_000);
+        expect(abort).toHaveBeenCalledOnce();
+    });
+
+    it("tries a busy server for longer than a blocked one, but not without end", async () => {
+        const busy = await startCall(1, "overload");
+        const blocked = await startCall(1, "blocked");
+
+        await advance(30_000);
+        expect([busy.outcome, blocked.outcome]).toEqual([null, "lost"]);
+
+        await advance(90_000);
+        expect(busy.outcome).toBe("lost");
     });
 
     it("does not connect again after the user has hung up", async () => {

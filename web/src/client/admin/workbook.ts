@@ -28,6 +28,13 @@ export function isOldOrProtected(bytes: Uint8Array): boolean {
 /** The library would show phonetic hints as text, and take memory for cells that have only a colour. */
 const WITHOUT_TEXT = /<((?:\w+:)?rPh)\b[\s\S]{0,2000}?<\/\1>|<(?:\w+:)?c r="[A-Z]{3}\d+"[^<>]*\/>/g;
 
+/** Empty rows often have a height or a colour, down to the end of the sheet. Only numbered ones can be removed. */
+const EMPTY_ROW =
+    /<(?:\w+:)?row(?=[^<>]* r="\d{4,}")[^<>]*(?:\/>|(?<!\/)>(?:<(?:\w+:)?c [^<>]*\/>){0,1000}<\/(?:\w+:)?row>)/g;
+
+/** The library would read a cell without a value as the first of the shared texts. */
+const EMPTY_TEXT_TYPE = / t="s"(?=[^<>]{0,200}(?:\/>|>\s*<\/))/g;
+
 /** The number of cells in the rectangle around all cells of a sheet. */
 function areaOf(xml: string): number {
     let [width, height] = [0, xml.match(/<(\w+:)?row\b/g)?.length ?? 0];
@@ -53,7 +60,7 @@ function withinLimits(bytes: Uint8Array): Uint8Array {
         },
     });
     const parts = Object.entries(files).map(([name, content]) => {
-        const xml = strFromU8(content).replace(WITHOUT_TEXT, "");
+        const xml = strFromU8(content).replace(WITHOUT_TEXT, "").replace(EMPTY_ROW, "").replace(EMPTY_TEXT_TYPE, "");
         if (xml.includes("sheetData")) cellsLeft -= areaOf(xml);
         if (cellsLeft < 0) throw new WorkbookTooLarge("the workbook has too many cells");
         return [name.replaceAll("\\", "/"), strToU8(xml)];

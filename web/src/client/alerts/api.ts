@@ -3,6 +3,7 @@ import { Failure, failureOf, toFailure } from "../failures.ts";
 import { baseUrl, networkFetch } from "../network.ts";
 import type { components, paths } from "./api.gen.ts";
 import { segment, type ResponseOf } from "../openapi.ts";
+import { withDeadline } from "./deadline.ts";
 
 export type Schemas = components["schemas"];
 export type Board = Schemas["Board"];
@@ -20,18 +21,35 @@ export type Template = Schemas["Template"];
 export const NOTE_CHARS_MAX = 300;
 
 /** A request that is invalid, or does not fit the state of an alert. The message is that of the server. */
-export class Rejection extends Error {}
+export class Rejection extends Error {
+    isConflict = false;
+    /** The server's `io.alphorn.reason`. */
+    reason: unknown;
+}
+
+/** How long a request that alerts people is repeated. After that, its sender decides whether it is still right. */
+const ALERTING_LIMIT_MS = 15_000;
 
 export const isFromSource = (alert: Summary): boolean => alert.sender.user_id.startsWith("source:");
 
 const pageQuery = (from: number | null): string => (from ? `from=${from}` : "");
+const timeQuery = (doneAt?: number): "" | `?${string}` => (doneAt === undefined ? "" : `?done_at=${doneAt}`);
 const daysQuery = (from: string, days = 7): string => `days=${days}${from && `&from=${from}`}`;
 
 export class AlertsApi {
-    constructor(private readonly token: () => string | null) {}
+    constructor(
+        private readonly token: () => string | null,
+        private readonly signal?: AbortSignal,
+    ) {}
+
+    /** The same API, whose requests end with `signal`. */
+    until(signal: AbortSignal): AlertsApi {
+        return new AlertsApi(this.token, signal);
+    }
 
     inbox = () => this.#call("GET", "/inbox");
-    answer = (id: string, choice: number) => this.#call("PUT", `/${segment(id)}/answer`, { choice });
+    answer = (id: string, choice: number, doneAt?: number) =>
+        this.#call("PUT", `/${segment(id)}/answer${timeQuery(doneAt)}`, { choice });
     confirmReceipt = (id: string, seen: boolean) => this.#call("PUT", `/${segment(id)}/receipt`, { seen });
     reportSound = (id: string, isBlocked: boolean) =>
         this.#call("PUT", `/${segment(id)}/receipt`, { seen: false, sound_blocked: isBlocked });
@@ -40,11 +58,11 @@ export class AlertsApi {
     contact = () => this.#call("GET", "/contact");
     setContact = (contact: Schemas["Contact"]) => this.#call("PUT", "/contact", contact);
 
-    raise = (alert: Schemas["NewAlert"]) => this.#call("POST", "", alert);
-    update = (id: string, update: Schemas["AlertUpdate"]) => this.#call("POST", `/${segment(id)}/updates`, update);
-    escalate = (id: string, taken: number) => this.#call("POST", `/${segment(id)}/escalate`, { steps_taken: taken });
+    raise = (alert: Schemas["NewAlert"]) => this.#callNow("POST", "", alert);
+    update = (id: string, update: Schemas["AlertUpdate"]) => this.#callNow("POST", `/${segment(id)}/updates`, update);
+    escalate = (id: string, taken: number) => this.#callNow("POST", `/${segment(id)}/escalate`, { steps_taken: taken });
     close = (id: string, how: "end" | "withdraw", note: string) =>
-        this.#call("POST", `/${segment(id)}/${segment(how)}`, { note });
+        this.#callNow("POST", `/${segment(id)}/${segment(how)}`, { note });
     openMeeting = (id: string) => this.#call("POST", `/${segment(id)}/meeting`, {});
     openIncidentMeeting = (id: string) => this.#call("POST", `/incidents/${segment(id)}/meeting`, {});
     answerFor = (id: string, user: string, answer: Schemas["RelayedAnswer"]) =>
@@ -83,11 +101,19 @@ export class AlertsApi {
     deletePlace = (id: string) => this.#call("DELETE", `/places/${segment(id)}`);
     linkPlace = (id: string) => this.#call("POST", `/places/${segment(id)}/link`, {});
 
+    folder = () => this.#call("GET", "/folder");
+    reportFolderCopy = (copy: Schemas["FolderCopy"]) => this.#call("PUT", "/folder/copy", copy);
+    folderCoverage = () => this.#call("GET", "/folder/coverage");
+    folderItems = () => this.#call("GET", "/folder/items");
+    publishFolderItem = (id: string, item: Schemas["FolderItem"]) =>
+        this.#call("PUT", `/folder/items/${segment(id)}`, item);
+    withdrawFolderItem = (id: string) => this.#call("DELETE", `/folder/items/${segment(id)}`);
+
     readiness = () => this.#call("GET", "/readiness");
-    sendTest = () => this.#call("POST", "/readiness/test");
+    sendTest = () => this.#callNow("POST", "/readiness/test");
     scheduleTests = (firstAt: number | null, isRehearsal = false) =>
         this.#call("PUT", "/readiness/schedule", { first_at: firstAt, without_internet: isRehearsal });
-    rehearseOutage = () => this.#call("POST", "/readiness/rehearsal");
+    rehearseOutage = () => this.#callNow("POST", "/readiness/rehearsal");
     lastRehearsal = () => this.#call("GET", "/readiness/rehearsal");
     reachWithoutInternet = () => this.#call("GET", "/readiness/without-internet");
     addStandardTemplates = (language: string) => this.#call("POST", "/readiness/templates", { language });
@@ -99,10 +125,9 @@ export class AlertsApi {
         this.#call("POST", `/rotas/${segment(id)}/preview?${daysQuery(from)}`, rota);
     saveRota = (id: string, rota: Schemas["Rota"]) => this.#call("PUT", `/rotas/${segment(id)}`, rota);
     deleteRota = (id: string) => this.#call("DELETE", `/rotas/${segment(id)}`);
-    previewRoster = (id: string, roster: Partial<Schemas["RosterImport"]>) =>
+    previewRoster = (id: string, roster: RosterRequest) =>
         this.#call("POST", `/rotas/${segment(id)}/roster/preview`, roster);
-    importRoster = (id: string, roster: Partial<Schemas["RosterImport"]>) =>
-        this.#call("PUT", `/rotas/${segment(id)}/roster`, roster);
+    importRoster = (id: string, roster: RosterRequest) => this.#call("PUT", `/rotas/${segment(id)}/roster`, roster);
     removeRoster = (id: string) => this.#call("DELETE", `/rotas/${segment(id)}/roster`);
     setNote = (id: string, text: string) => this.#call("PUT", `/rotas/${segment(id)}/note`, { text });
     addOverride = (rota: string, id: string, change: Schemas["NewOverride"]) =>
@@ -119,6 +144,15 @@ export class AlertsApi {
 
     sources = () => this.#call("GET", "/sources");
     signals = (id: string) => this.#call("GET", `/sources/${segment(id)}/history`);
+    sourceInbox = (id: string) => this.#call("GET", `/sources/${segment(id)}/inbox`);
+    proposeRule = (source: string, example: Schemas["RuleExample"]) =>
+        this.#call("POST", `/sources/${segment(source)}/rule_proposal`, example);
+    previewRule = (source: string, id: string, rule: Schemas["SourceRule"]) =>
+        this.#call("POST", `/sources/${segment(source)}/rules/${segment(id)}/preview`, rule);
+    saveRule = (source: string, id: string, rule: Schemas["SourceRule"]) =>
+        this.#call("PUT", `/sources/${segment(source)}/rules/${segment(id)}`, rule);
+    deleteRule = (source: string, id: string) =>
+        this.#call("DELETE", `/sources/${segment(source)}/rules/${segment(id)}`);
     signalsOfAlert = (id: string) => this.#call("GET", `/${segment(id)}/signals`);
     saveSource = (id: string, source: Schemas["Source"], renew: boolean) =>
         this.#call("PUT", `/sources/${segment(id)}?renew=${renew}`, source);
@@ -136,9 +170,9 @@ export class AlertsApi {
         this.#call("GET", `/incidents?closed=${closed}&${pageQuery(from)}`);
     incident = (id: string, from: number | null) => this.#call("GET", `/incidents/${segment(id)}?${pageQuery(from)}`);
     openIncident = (id: string, incident: Schemas["NewIncident"]) =>
-        this.#call("PUT", `/incidents/${segment(id)}`, incident);
-    changeIncident = (id: string, transaction: string, change: Schemas["IncidentChange"]) =>
-        this.#call("PUT", `/incidents/${segment(id)}/entries/${segment(transaction)}`, change);
+        this.#callNow("PUT", `/incidents/${segment(id)}`, incident);
+    changeIncident = (id: string, transaction: string, change: Schemas["IncidentChange"], doneAt?: number) =>
+        this.#call("PUT", `/incidents/${segment(id)}/entries/${segment(transaction)}${timeQuery(doneAt)}`, change);
     incidentTemplates = () => this.#call("GET", "/incident_templates");
     saveIncidentTemplate = (id: string, template: Schemas["IncidentTemplate"]) =>
         this.#call("PUT", `/incident_templates/${segment(id)}`, template);
@@ -151,7 +185,7 @@ export class AlertsApi {
     deleteCapSource = (id: string) => this.#call("DELETE", `/cap/sources/${segment(id)}`);
     warnings = (from: number | null) => this.#call("GET", `/cap/warnings?${pageQuery(from)}`);
     decideWarning = (id: string, release: boolean) =>
-        this.#call("PUT", `/cap/warnings/${segment(id)}/decision`, { release });
+        this.#callNow("PUT", `/cap/warnings/${segment(id)}/decision`, { release });
     capFile = async (id: string, cancel: boolean) =>
         (await this.#send("GET", `/${segment(id)}/cap?cancel=${cancel}`)).text();
 
@@ -171,6 +205,11 @@ export class AlertsApi {
         return next ? [...holders, ...(await this.allRoleHolders(next))] : holders;
     }
 
+    /** For requests that alert people, which must not go out late. */
+    #callNow<Method extends string, Path extends string>(method: Method, path: Path, body?: unknown) {
+        return withDeadline(ALERTING_LIMIT_MS, (signal) => this.until(signal).#call(method, path, body));
+    }
+
     async #call<Method extends string, Path extends string>(
         method: Method,
         path: Path,
@@ -182,14 +221,24 @@ export class AlertsApi {
     async #send(method: string, path: string, body?: unknown): Promise<Response> {
         const response = await networkFetch(`${baseUrl()}/_alphorn/v1/alerts${path}`, {
             method,
+            signal: this.signal,
             headers: { Authorization: `Bearer ${this.token()}`, "Content-Type": "application/json" },
             body: method === "GET" ? undefined : JSON.stringify(body ?? {}),
         }).catch((error) => Promise.reject(toFailure(error)));
         if (response.ok) return response;
         if (response.status >= 502 && response.status <= 504) throw new Failure("offline");
-        const refusal = (await response.json().catch(() => ({}))) as Partial<Schemas["Refusal"]>;
-        if (response.status === 400 || response.status === 409)
-            throw new Rejection(refusal.error, { cause: refusal.errcode });
-        throw failureOf(refusal.errcode, refusal.retry_after_ms);
+        const refusal = (await response.json().catch(() => ({}))) as Partial<Schemas["Refusal"]> & {
+            "io.alphorn.reason"?: unknown;
+        };
+        const reason = refusal["io.alphorn.reason"];
+        const isConflict = response.status === 409;
+        if (response.status === 400 || isConflict)
+            throw Object.assign(new Rejection(refusal.error, { cause: refusal.errcode }), { isConflict, reason });
+        throw failureOf(refusal.errcode, refusal.retry_after_ms, reason);
     }
 }
+
+/** The server fills in what a layout lacks. */
+export type RosterRequest = Partial<Omit<Schemas["RosterImport"], "layouts">> & {
+    layouts?: Partial<Schemas["SheetLayout"]>[];
+};

@@ -1,4 +1,9 @@
-/** A call in which this device takes part. Loaded with the first call. */
+/**
+ * A call in which this device takes part. Loaded with the first call.
+ *
+ * It connects the membership in the room, the keys, the media connection and the devices. What they observe goes through
+ * `report` to the state machine of `model/callState.ts`, which alone decides the phase of the call and its end.
+ */
 import {
     RoomEvent as MatrixRoomEvent,
     RoomStateEvent,
@@ -10,48 +15,62 @@ import { MatrixRTCSession, MatrixRTCSessionEvent } from "matrix-js-sdk/lib/matri
 import { Track, type Room as LiveKitRoom } from "livekit-client";
 import { CallFailover, type CallNodes } from "../../continuity/callFailover.ts";
 import { browserRuntime } from "../../continuity/runtime.ts";
-import { CALL_MEMBER, declinedInvitation, type JoinOptions } from "../../model/calls.ts";
+import { CALL_MEMBER, type JoinOptions } from "../../model/calls.ts";
+import {
+    initialState,
+    phaseOf,
+    RING_MS,
+    toneOf,
+    transition,
+    type CallPhase,
+    type CallState,
+    type CallStateEvent,
+    type CallTone,
+    type EndReason,
+} from "../../model/callState.ts";
 import { serverOf, type SiteList } from "../../model/sites.ts";
 import { Store, throttle, type Readable } from "../../model/store.ts";
 import { toFailure, type FailureKind } from "../failures.ts";
 import { sleep } from "../sdk/crypto.ts";
 import { CallToken, callTransport, type CallTransport } from "./callAccess.ts";
-import { callMembers, isCallEvent, toCallEvent } from "./callEvents.ts";
 import { CallKeys } from "./callKeys.ts";
 import { orderOf, type CallOrder, type OrderState } from "./callOrder.ts";
+import { callsForbiddenBy } from "./callPolicy.ts";
 import { watchCameraLoad } from "./cameraLoad.ts";
-import { deviceChoice } from "./deviceChoice.ts";
 import { Gestures } from "./gestures.ts";
+import { HOLD, holdNotice, HoldNotices } from "./holdNotices.ts";
 import { KeyExchange } from "./keyExchange.ts";
+import { sendScheduledLeave, withLeaveReasons } from "./leaving.ts";
 import { LocalMedia } from "./localMedia.ts";
 import { MediaConnection, type CallResources } from "./mediaConnection.ts";
 import { MissingSound } from "./missingSound.ts";
 import { OtherSites } from "./otherSites.ts";
+import { guardPage } from "./pageGuard.ts";
 import { ParticipantList, type CallParticipant, type Listener } from "./participants.ts";
+import { Peer } from "./peer.ts";
 import { PUSH_TO_TALK, PushToTalk } from "./pushToTalk.ts";
 import { logged } from "../../model/failureLog.ts";
 import { loadMembers } from "../sdk/deviceTracking.ts";
 
 const SLOT = { application: "m.call", id: "ROOM" };
-/** How long the others ring. */
-const RING_MS = 45_000;
 /** After this time without a sign of life, the server removes the device from the call. */
 const LEAVE_DELAY_MS = 15_000;
 /** Hundreds of listeners send fewer signs of life. */
 const LISTENER_DELAYS = { delayedLeaveEventDelayMs: 90_000, delayedLeaveEventRestartMs: 30_000 };
 /** The longest time for which pictures wait for the keys. */
 const KEYS_FIRST_MS = 3_000;
-const SOUND_CHECK_INTERVAL_MS = 1_000;
+const TICK_MS = 1_000;
 const LEAVE_TIMEOUT_MS = 3_000;
 const UPDATE_INTERVAL_MS = 60;
-/** Shorter interruptions are not mentioned. */
-const INTERRUPTION_SHOWN_AFTER_MS = 1_000;
-/** How long the reason is shown before the call disappears. */
+/** How long the reason is shown before the call disappears. A failure stays until the user closes it. */
 const ENDED_SHOWN_MS = 4_000;
 
-export type EndReason = "declined" | "unanswered" | "over" | "ended" | "removed" | "elsewhere" | "failed";
+export type { EndReason };
 
 export interface ActiveCallState {
+    phase: CallPhase;
+    tone: CallTone | null;
+    /** The connection of this device. */
     status: "joining" | "joined" | "reconnecting" | "ended";
     ended: EndReason | null;
     failure: FailureKind | null;
@@ -75,6 +94,8 @@ export interface CallPlace {
 }
 
 const INITIAL: ActiveCallState = {
+    phase: "joining",
+    tone: null,
     status: "joining",
     ended: null,
     failure: null,
@@ -93,8 +114,7 @@ export class ActiveCall extends Store<ActiveCallState> {
     readonly order: CallOrder;
     readonly roomId: string;
     readonly direct: boolean;
-    /** Somebody was in the call already. */
-    readonly answers: boolean;
+    startsMuted = false;
     readonly #room: MatrixRoom;
     readonly #session: MatrixRTCSession;
     readonly #token: CallToken;
@@ -106,14 +126,14 @@ export class ActiveCall extends Store<ActiveCallState> {
     readonly #otherSites: OtherSites;
     readonly #participants: ParticipantList;
     readonly #update = throttle(() => this.#refresh(), UPDATE_INTERVAL_MS);
-    readonly #stops: (() => void)[] = [];
-    /** The event with which this device invited the others. */
-    #invitationId: string | null = null;
-    #unanswered: ReturnType<typeof setTimeout> | undefined;
-    #interruption: ReturnType<typeof setTimeout> | undefined;
+    readonly #holds = new HoldNotices();
+    /** Null in the call of a group. */
+    readonly #peer: Peer | null;
+    readonly #lifetime = new AbortController();
+    readonly #nodes: CallNodes;
+    #state: CallState;
+    #released: Promise<void> | null = null;
     #connection: MediaConnection | null = null;
-    #connected = false;
-    #others = 0;
     #order: OrderState;
 
     constructor(
@@ -126,10 +146,15 @@ export class ActiveCall extends Store<ActiveCallState> {
         this.roomId = roomId;
         this.direct = direct;
         this.#room = sdk.getRoom(roomId)!;
-        this.answers = callMembers(this.#room).some(({ userId }) => userId !== this.#room.myUserId);
+        this.#nodes = nodes;
+
+        this.#peer = direct ? new Peer(sdk, this.#room, (event) => this.report(event)) : null;
+        const side = this.#peer?.isInCall() ? "answering" : "outgoing";
+        this.#state = initialState(direct ? side : "group", performance.now());
+
         this.order = orderOf(sdk, this.#room);
         this.#order = this.order.getSnapshot();
-        this.#session = MatrixRTCSession.sessionForSlot(sdk, this.#room, SLOT);
+        this.#session = MatrixRTCSession.sessionForSlot(direct ? withLeaveReasons(sdk, roomId) : sdk, this.#room, SLOT);
         // Everybody in the room can read unencrypted messages, so the call is no secret either.
         this.#keys = this.#room.hasEncryptionStateEvent() ? new CallKeys() : null;
         const sends = (): boolean => this.order.getSnapshot().role !== "listener";
@@ -139,18 +164,28 @@ export class ActiveCall extends Store<ActiveCallState> {
         this.trust = this.#exchange?.trust;
         this.#token = new CallToken(sdk, roomId);
         this.gestures = new Gestures(sdk, roomId, this.#session, this.#update);
-        this.talk = new PushToTalk(sdk, this.#room, this.media, (message) => {
-            if (this.#connected) this.#connection?.send(PUSH_TO_TALK, message);
-        });
-        const missingSound = new MissingSound((identity) => this.#exchange?.request(identity));
-        this.#participants = new ParticipantList(this.#session, this.#room, this.gestures, this.order, missingSound);
+        this.talk = new PushToTalk(sdk, this.#room, this.media, (message) => this.#send(PUSH_TO_TALK, message));
+        const missingSound = new MissingSound((identity) => this.#state.held || this.#exchange?.request(identity));
+        this.#participants = new ParticipantList(
+            this.#session,
+            this.#room,
+            this.gestures,
+            this.order,
+            missingSound,
+            this.#holds,
+        );
+
         const resources: CallResources = {
             token: this.#token,
             media: this.media,
             keys: this.#keys?.startWorker() ?? null,
             keysSent: Promise.race([this.#exchange?.firstSent, sleep(KEYS_FIRST_MS)]),
             onChange: this.#update,
-            onMessage: (topic, sender, message) => topic === PUSH_TO_TALK && this.talk.receive(sender, message),
+            accepts: () => !this.#state.held,
+            onMessage: (topic, sender, message) => {
+                if (topic === PUSH_TO_TALK) this.talk.receive(sender, message);
+                if (topic === HOLD) this.#holds.receive(sender, message);
+            },
         };
         this.#otherSites = new OtherSites(this.#session, sites, {
             ...resources,
@@ -164,17 +199,22 @@ export class ActiveCall extends Store<ActiveCallState> {
                 this.#connection = new MediaConnection(node, resources);
                 return this.#connection;
             },
-            onConnected: () => this.#onConnected(),
-            onInterrupted: () => this.#onInterrupted(),
+            onConnected: () => this.#onLine("connected"),
+            onInterrupted: () => this.#onLine("interrupted"),
             isAnybodyMissing: () =>
                 this.getSnapshot().participants.some((one) => one.line === "lost" && this.#isLocal(one.person.id)),
-            isRefusal: (error) => toFailure(error).kind === "forbidden",
+            isRefusal: (error) => ["forbidden", "calls-forbidden"].includes(toFailure(error).kind),
+            isOverload: (error) => toFailure(error).kind === "call-overload",
         });
+
         this.#listen();
+        this.report({ type: "tick" });
     }
 
     /** Takes part in the call. Resolves when it has ended. */
-    async join({ microphone, camera }: JoinOptions): Promise<void> {
+    async join({ microphone, camera, announce }: JoinOptions): Promise<void> {
+        this.startsMuted = !microphone;
+
         try {
             await this.order.reopen();
             const [transport] = await Promise.all([
@@ -183,20 +223,44 @@ export class ActiveCall extends Store<ActiveCallState> {
                 loadMembers(this.#room),
             ]);
             if (this.#isEnded()) return;
-            this.#announce(transport, camera);
+            this.#announce(transport, camera, announce);
             void this.#session.ensureRecalculateSessionMembers();
             this.#otherSites.update();
             if (this.talk.getSnapshot().enabled) void this.media.openMicrophone();
             else void this.setMicrophone(microphone);
             void this.setCamera(camera);
+
             const end = await this.#failover.run();
-            if (end === "lost") this.#end("failed", "offline");
-            else this.#end(end === "replaced" ? "elsewhere" : await this.#awaitReason());
+            if (end === "lost") this.#fail((this.#nodes.current && this.#connection?.failure) || "call-no-server");
+            else if (end === "replaced") this.#end("elsewhere");
+            else await this.#onExpelled();
         } catch (error) {
             const { kind } = toFailure(error);
             if (kind === "forbidden" && this.order.getSnapshot().rules.ended) this.#end("ended");
-            else this.#end("failed", kind);
+            else this.#fail(kind === "offline" ? "call-no-server" : kind);
         }
+    }
+
+    /** Passes an event to the state machine. `details` are published together with the new state. */
+    report(event: CallStateEvent, details: Partial<ActiveCallState> = {}): void {
+        if (this.#isEnded()) return;
+        this.#state = transition(this.#state, event, performance.now());
+
+        const { end, line } = this.#state;
+        const phase = phaseOf(this.#state);
+        const ended = end === "left" || end === "moved" ? null : end;
+        const joining = line === "connecting" || line === "delayed" ? "joining" : "joined";
+        const status = phase === "ended" || phase === "reconnecting" ? phase : joining;
+        const state = { ...this.getSnapshot(), ...details, phase, status, ended } as const;
+
+        // The call to a phone is a meeting, and begins when the phone enters it.
+        const awaitsPhone = this.order.isPhoneCall && state.participants.every((one) => one.own);
+        const since = state.since ?? (phase === "connected" && !awaitsPhone ? Date.now() : null);
+        this.set({ ...state, since, tone: phase === "connected" && !since ? null : toneOf(this.#state) });
+        if (!end) return;
+
+        this.#released = this.#release();
+        if (end !== "failed" && end !== "lost") setTimeout(this.onClosed, ENDED_SHOWN_MS);
     }
 
     /** Returns why the server no longer lets this user take part. */
@@ -204,18 +268,38 @@ export class ActiveCall extends Store<ActiveCallState> {
         return this.order.getSnapshot().rules.ended ? "ended" : "removed";
     }
 
-    /** The media connection can end before the room's event with the reason has arrived. */
-    async #awaitReason(): Promise<EndReason> {
+    /**
+     * The media connection can end, or the membership be refused, before the room's event with the reason has arrived.
+     * `failure` is reported if there is no such reason.
+     */
+    async #onExpelled(failure?: FailureKind): Promise<void> {
         const isKnown = (): boolean => this.whyExpelled() === "ended" || this.#room.getMyMembership() !== "join";
         for (let tries = 0; tries < 20 && !isKnown() && !this.#isEnded(); tries++) await sleep(100);
-        return this.whyExpelled();
+
+        const isForbidden = !isKnown() && (await callsForbiddenBy(this.sdk, this.roomId).catch(logged("activeCall")));
+        if (isForbidden) this.#fail("calls-forbidden");
+        else if (failure && !isKnown()) this.#fail(failure);
+        else this.#end(this.whyExpelled());
     }
 
     /** Hangs up. The call disappears at once. */
-    async leave(): Promise<void> {
-        if (!this.#isEnded()) this.set({ ...this.getSnapshot(), status: "ended" });
+    async leave(reason: "left" | "moved" = "left"): Promise<void> {
+        this.report({ type: "end", reason });
         this.onClosed();
-        await this.#release();
+        await this.#released;
+    }
+
+    /** On hold, this device neither sends nor plays anything of the call. */
+    setHeld(held: boolean): void {
+        if (held === this.#state.held) return;
+        this.report({ type: "hold", held });
+        if (this.#isEnded()) return;
+
+        this.talk.setPressed(false);
+        this.media.setHeld(held);
+        this.#connection?.updateVoices();
+        this.#otherSites.update();
+        this.#sendHoldNotice();
     }
 
     /** With push-to-talk, this asks for a turn or ends it. */
@@ -234,17 +318,21 @@ export class ActiveCall extends Store<ActiveCallState> {
     }
 
     /** Tells the room that this device takes part. The SDK also invites the others. */
-    #announce(transport: CallTransport, video: boolean): void {
+    #announce(transport: CallTransport, video: boolean, announce: JoinOptions["announce"]): void {
         const focus = { ...transport, livekit_alias: this.roomId };
         // Otherwise, other clients would expect this device at the server of the first participant.
-        const spansServers = this.#room.getJoinedMembers().some((member) => !this.#isLocal(member.userId));
+        const spansServers = [...this.#room.getJoinedMembers(), ...this.#room.getMembersWithMembership("invite")].some(
+            (member) => !this.#isLocal(member.userId),
+        );
+        const notification = announce ?? (this.direct ? "ring" : "notification");
+
         this.#session.joinRTCSession(
             { userId: this.sdk.getSafeUserId(), deviceId: this.sdk.getDeviceId()!, memberId: crypto.randomUUID() },
             spansServers ? [] : [focus],
             spansServers ? focus : undefined,
             {
                 callIntent: video ? "video" : "audio",
-                notificationType: this.direct ? "ring" : "notification",
+                notificationType: notification === "none" ? undefined : notification,
                 notificationLifetimeMs: RING_MS,
                 delayedLeaveEventDelayMs: LEAVE_DELAY_MS,
                 ...(this.order.getSnapshot().role === "listener" && LISTENER_DELAYS),
@@ -262,24 +350,33 @@ export class ActiveCall extends Store<ActiveCallState> {
     #listen(): void {
         const session = this.#session;
         session.on(MatrixRTCSessionEvent.MembershipsChanged, () => this.#onMembers());
-        session.on(MatrixRTCSessionEvent.MembershipManagerError, (error) => this.#end("failed", toFailure(error).kind));
+        session.on(MatrixRTCSessionEvent.MembershipManagerError, (error) => {
+            const { kind } = toFailure((error instanceof Error && error.cause) || error);
+            const isRemoval = kind === "forbidden" && this.getSnapshot().since !== null;
+            void this.#onExpelled(isRemoval ? undefined : kind);
+        });
         session.on(MatrixRTCSessionEvent.DidSendCallNotification, ({ event_id }) => {
-            this.#invitationId = event_id;
-            if (this.direct) this.#unanswered = setTimeout(() => this.#others || this.#end("unanswered"), RING_MS);
+            if (this.#peer) this.#peer.invitationId = event_id;
         });
         this.#room.on(MatrixRoomEvent.Timeline, this.#onEvent);
         this.sdk.on(RoomStateEvent.Events, this.#onState);
         this.media.subscribe(() => this.#refresh());
-        globalThis.addEventListener("pagehide", this.#onPageHidden);
-        globalThis.addEventListener("click", this.#startSound);
-        const timer = setInterval(this.#update, SOUND_CHECK_INTERVAL_MS);
+
+        const { signal } = this.#lifetime;
+        guardPage(signal);
+        addEventListener("pagehide", () => session.delayId && sendScheduledLeave(this.sdk, session.delayId), {
+            signal,
+        });
+        addEventListener("click", this.#startSound, { signal });
+
+        const timer = setInterval(() => this.#tick(), TICK_MS);
         const camera = () => this.#connection?.room.localParticipant.getTrackPublication(Track.Source.Camera);
-        this.#stops.push(
+        const stops = [
             () => clearInterval(timer),
-            deviceChoice.subscribe(() => this.#useSpeaker()),
             this.order.subscribe(() => this.#onOrder()),
             watchCameraLoad(this.media, () => camera()?.track?.sender),
-        );
+        ];
+        for (const stop of stops) signal.addEventListener("abort", stop);
     }
 
     /** No change of the rules switches anybody's microphone or camera on. */
@@ -315,63 +412,54 @@ export class ActiveCall extends Store<ActiveCallState> {
         if (isHistory) return;
         if (event.isEncrypted()) await this.sdk.decryptEventIfNeeded(event).catch(logged("activeCall"));
         this.gestures.receive(event);
-        if (!this.direct || !isCallEvent(event) || event.getSender() === this.#room.myUserId) return;
-        const declined = declinedInvitation(toCallEvent(event));
-        if (declined && declined === this.#invitationId) this.#end("declined");
+        this.#peer?.receive(event);
     };
-
-    /** The page is closed: the server ends the participation at once, instead of after some seconds. */
-    readonly #onPageHidden = (): void => {
-        const { delayId } = this.#session;
-        const path = "/_matrix/client/unstable/org.matrix.msc4140/delayed_events";
-        if (delayId) navigator.sendBeacon(`${this.sdk.baseUrl}${path}/${encodeURIComponent(delayId)}/send`);
-    };
-
-    #useSpeaker(): void {
-        const speaker = deviceChoice.getSnapshot().speaker ?? "";
-        // Browsers that cannot change the speaker list none.
-        for (const room of this.#rooms()) room.switchActiveDevice("audiooutput", speaker).catch(logged("activeCall"));
-    }
 
     #onMembers(): void {
-        const me = this.#room.myUserId;
-        const before = this.#others;
-        this.#others = this.#session.memberships.filter((member) => member.userId !== me).length;
-        if (this.direct && before > 0 && this.#others === 0) this.#end("over");
+        const isMember = this.#session.memberships.some(({ userId }) => userId === this.#room.myUserId);
+        if (isMember) this.report({ type: "announced" });
+        // At once: after a gap, the SDK would otherwise rejoin a call that the peer has ended.
+        if (this.#peer) this.#refresh();
+
         this.#exchange?.update();
         this.gestures.loadHands();
         this.#otherSites.update();
         this.#update();
     }
 
-    #onConnected(): void {
-        clearTimeout(this.#interruption);
-        if (this.#isEnded()) return;
-        this.#connected = true;
-        this.set({ ...this.getSnapshot(), status: "joined" });
+    #onLine(type: "connected" | "interrupted"): void {
+        this.report({ type });
+        if (this.#connection?.failure === "call-overload") this.report({ type: "delayed" });
         this.#update();
     }
 
-    #onInterrupted(): void {
-        if (!this.#connected) return;
-        this.#connected = false;
-        const show = (): void => this.set({ ...this.getSnapshot(), status: "reconnecting" });
-        this.#interruption = setTimeout(show, INTERRUPTION_SHOWN_AFTER_MS);
-        this.#update();
+    #tick(): void {
+        if (this.#state.held) this.#sendHoldNotice();
+        this.#refresh();
+        this.report({ type: "tick" });
+    }
+
+    #sendHoldNotice(): void {
+        if (this.order.getSnapshot().role !== "listener") this.#send(HOLD, holdNotice(this.#state.held));
+    }
+
+    #send(topic: string, message: string): void {
+        if (this.#state.line === "up") this.#connection?.send(topic, message);
     }
 
     #refresh(): void {
         if (this.#isEnded()) return;
-        const media = this.media.getSnapshot();
-        const room = this.#connected ? (this.#connection?.room ?? null) : null;
+
+        const room = this.#state.line === "up" ? (this.#connection?.room ?? null) : null;
         this.talk.setHeldBack(room?.localParticipant.metadata === "waiting");
-        this.set({
-            ...this.getSnapshot(),
+
+        const media = this.media.getSnapshot();
+        const participants = this.#participants.update(room, this.#otherSites.rooms(), media);
+        const presence = this.#peer?.presence(participants);
+        this.report(presence ? { type: "peer", presence } : { type: "tick" }, {
+            participants,
             listeners: this.#participants.listeners(),
             soundBlocked: this.#rooms().some((one) => !one.canPlaybackAudio),
-            since:
-                this.getSnapshot().since ?? (this.#connected && (!this.direct || this.#others > 0) ? Date.now() : null),
-            participants: this.#participants.update(room, this.#otherSites.rooms(), media),
             microphone: media.microphone !== null && !media.muted,
             camera: media.camera !== null || media.preparingBlur,
             screen: media.screen !== null,
@@ -379,25 +467,22 @@ export class ActiveCall extends Store<ActiveCallState> {
     }
 
     #isEnded(): boolean {
-        return this.getSnapshot().status === "ended";
+        return this.#state.end !== null;
     }
 
-    /** Ends the call for a reason that the user has to know. */
-    #end(ended: EndReason, failure: FailureKind | null = null): void {
-        if (this.#isEnded()) return;
-        this.set({ ...this.getSnapshot(), status: "ended", ended, failure });
-        setTimeout(this.onClosed, ENDED_SHOWN_MS);
-        void this.#release();
+    #end(reason: EndReason): void {
+        this.report({ type: "end", reason });
+    }
+
+    #fail(failure: FailureKind): void {
+        this.report({ type: "failed" }, { failure });
     }
 
     async #release(): Promise<void> {
-        clearTimeout(this.#unanswered);
-        clearTimeout(this.#interruption);
+        this.#lifetime.abort();
         this.#room.off(MatrixRoomEvent.Timeline, this.#onEvent);
         this.sdk.off(RoomStateEvent.Events, this.#onState);
-        globalThis.removeEventListener("pagehide", this.#onPageHidden);
-        globalThis.removeEventListener("click", this.#startSound);
-        for (const stop of this.#stops.splice(0)) stop();
+        this.#peer?.stop();
         this.#exchange?.stop();
         this.#failover.stop();
         this.#otherSites.stop();

@@ -1,6 +1,6 @@
 /** The token with which a device joins a call, and the address of the call service. */
 import type { MatrixClient } from "matrix-js-sdk";
-import { Failure, failureOf } from "../failures.ts";
+import { Failure, toFailure } from "../failures.ts";
 import { networkFetch } from "../network.ts";
 import { apiPath, request } from "../request.ts";
 import { logged } from "../../model/failureLog.ts";
@@ -88,6 +88,7 @@ async function requestToken(client: MatrixClient, roomId: string, otherSite?: Ot
     });
     if (response.status === 401) throw new Failure("forbidden");
     const answer = (await response.json().catch(() => ({}))) as { jwt?: unknown; errcode?: unknown };
-    if (typeof answer.jwt !== "string") throw response.ok ? new Failure("unknown") : failureOf(answer.errcode);
+    if (typeof answer.jwt !== "string")
+        throw response.ok ? new Failure("unknown") : toFailure({ errcode: answer.errcode, data: answer });
     return answer.jwt;
 }

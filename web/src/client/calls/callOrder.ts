@@ -12,6 +12,7 @@ import {
 } from "../../model/callRules.ts";
 import { MEETING_EVENT } from "../../model/meetings.ts";
 import { Store } from "../../model/store.ts";
+import { PHONE_CALL, TELEPHONES } from "../../model/telephones.ts";
 import type { Person } from "../../model/timeline.ts";
 import { MeetingsApi } from "./meetingsApi.ts";
 import { apiPath, request } from "../request.ts";
@@ -27,11 +28,15 @@ export interface OrderState {
     /** Null in other rooms than those of meetings. */
     meetingId: string | null;
     locked: boolean;
+    allowsTelephones: boolean;
     /** Who asks to join, in the order of their arrival. Only hosts of meetings see them. */
     waiting: readonly Person[];
 }
 
 const known = new WeakMap<Room, CallOrder>();
+
+export const allowsTelephones = (room: Room): boolean =>
+    room.currentState.getStateEvents(TELEPHONES, "")?.getContent().allowed === true;
 
 export function orderOf(sdk: MatrixClient, room: Room): CallOrder {
     const order = known.get(room) ?? new CallOrder(sdk, room);
@@ -46,13 +51,27 @@ export class CallOrder extends Store<OrderState> {
         private readonly sdk: MatrixClient,
         private readonly room: Room,
     ) {
-        super({ rules: OPEN_RULES, role: "speaker", isHost: false, meetingId: null, locked: false, waiting: [] });
+        super({
+            rules: OPEN_RULES,
+            role: "speaker",
+            isHost: false,
+            meetingId: null,
+            locked: false,
+            allowsTelephones: false,
+            waiting: [],
+        });
         room.on(RoomStateEvent.Update, () => this.#read());
         this.#read();
     }
 
     get ownUserId(): string {
         return this.room.myUserId;
+    }
+
+    /** The meeting only exists for a call to one phone. */
+    get isPhoneCall(): boolean {
+        const creation = this.room.currentState.getStateEvents("m.room.create", "");
+        return creation?.getContent()[PHONE_CALL] === true;
     }
 
     isHost(userId: string): boolean {
@@ -73,6 +92,8 @@ export class CallOrder extends Store<OrderState> {
     setMode = (mode: CallRules["mode"]) => this.#change(() => ({ ...OPEN_RULES, mode }));
     setHeard = (userId: string, heard: boolean) => this.#change((rules) => withHeard(rules, userId, heard));
     setLocked = (locked: boolean) => this.#put("m.room.join_rules", { join_rule: locked ? "invite" : "knock" });
+    /** Switching it off removes them. */
+    setTelephones = (allowed: boolean) => this.#put(TELEPHONES, { allowed });
     /** They cannot come back with this account. */
     remove = (userId: string) => request(this.sdk, "POST", this.#path("ban"), { user_id: userId });
     deny = (userId: string) => request(this.sdk, "POST", this.#path("kick"), { user_id: userId });
@@ -143,6 +164,7 @@ export class CallOrder extends Store<OrderState> {
             isHost: isHost && meetingId !== null,
             meetingId,
             locked: meetingId !== null && content("m.room.join_rules").join_rule !== "knock",
+            allowsTelephones: allowsTelephones(room),
             waiting: knocks.map(({ userId }) => personOf(room, userId)),
         });
     }

@@ -1,6 +1,7 @@
 /** Who receives the keys of a call. The server names the devices, so each is checked before it gets one. */
 import type { MatrixClient, Room } from "matrix-js-sdk";
 import { Store } from "../../model/store.ts";
+import { TelephoneWarning } from "../../model/telephones.ts";
 import type { Person } from "../../model/timeline.ts";
 import { encode } from "../bytes.ts";
 import { Identities } from "../sdk/identities.ts";
@@ -42,6 +43,8 @@ export async function codeOf(
 }
 
 export class CallTrust extends Store<CallTrustView> {
+    readonly telephoneWarning = new TelephoneWarning();
+
     constructor(
         private readonly sdk: MatrixClient,
         private readonly room: Room,

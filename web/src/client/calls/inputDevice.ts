@@ -5,7 +5,7 @@ import { deviceChoice } from "./deviceChoice.ts";
 import { BackgroundBlur } from "./effects/backgroundBlur.ts";
 import type { Effect } from "./effects/effect.ts";
 import { NoiseSuppression } from "./effects/noiseSuppression.ts";
-import { logFailure } from "../../model/failureLog.ts";
+import { logged, logFailure } from "../../model/failureLog.ts";
 
 export type InputKind = "microphone" | "camera";
 /** `effect`: noise suppression or blur has failed. */
@@ -27,19 +27,30 @@ export class InputDevice extends Store<InputState> {
     /** Null while the device is off. Devices open slowly, and the user can switch them off meanwhile. */
     #use: AbortController | null = null;
     #unsubscribe: (() => void) | undefined;
+    /** Exists from `open` to `close` of a microphone, also while there is none. */
+    #watch: AbortController | null = null;
+    /** The latest attempt to open the device. */
+    #source: Promise<MediaStreamTrack> | null = null;
 
     constructor(private readonly kind: InputKind) {
         super(CLOSED);
         this.#effect = kind === "camera" ? new BackgroundBlur() : new NoiseSuppression();
     }
 
+    get isOn(): boolean {
+        return this.#use !== null;
+    }
+
     /** Opens the device, unless it is open. */
     async open(): Promise<void> {
+        if (this.kind === "microphone") this.#watch ??= this.#watchMicrophones();
         if (!this.#use) await this.#reopen();
     }
 
     /** Closes the device. Its effect stays loaded. */
     close(): void {
+        this.#watch?.abort();
+        this.#watch = null;
         this.#unsubscribe?.();
         this.#release(CLOSED);
     }
@@ -48,6 +59,42 @@ export class InputDevice extends Store<InputState> {
     stop(): void {
         this.close();
         this.#effect.unload();
+    }
+
+    /** Opens the microphone again when the right one is plugged in, or when the user allows it after all. */
+    #watchMicrophones(): AbortController {
+        const watch = new AbortController();
+        const { signal } = watch;
+
+        const onDevices = (): void => void this.#usePreferred(signal).catch(logged("inputDevice"));
+        navigator.mediaDevices?.addEventListener("devicechange", onDevices, { signal });
+
+        const follow = (status: PermissionStatus): void =>
+            status.addEventListener("change", () => status.state === "granted" && this.open(), { signal });
+        navigator.permissions?.query({ name: "microphone" }).then(follow, logged("inputDevice"));
+
+        return watch;
+    }
+
+    async #usePreferred(signal: AbortSignal): Promise<void> {
+        const attempt = this.#source;
+        // The state has the problem of a failed attempt.
+        const current = await attempt?.then(
+            (track) => track.getSettings(),
+            () => null,
+        );
+        const microphones = (await navigator.mediaDevices.enumerateDevices()).filter(
+            ({ kind }) => kind === "audioinput",
+        );
+
+        if (signal.aborted || this.getSnapshot().problem === "blocked") return;
+        if (attempt !== this.#source) return this.#usePreferred(signal);
+
+        // The system's default comes first. Its id can stay the same for another device, unlike its group.
+        const chosen = microphones.find(({ deviceId }) => deviceId === this.#choice().id);
+        const { groupId, deviceId } = chosen ?? microphones[0] ?? {};
+        const isPreferred = current && current.groupId === groupId && (!chosen || current.deviceId === deviceId);
+        if (!isPreferred) await this.#reopen();
     }
 
     #choice(): { id: string | null; withEffect: boolean } {
@@ -66,7 +113,8 @@ export class InputDevice extends Store<InputState> {
         this.#use = new AbortController();
         const { signal } = this.#use;
         try {
-            const source = await capture(this.kind, id, withEffect);
+            this.#source = capture(this.kind, id, withEffect);
+            const source = await this.#source;
             if (signal.aborted) return source.stop();
             signal.addEventListener("abort", () => source.stop());
             source.addEventListener("ended", () => this.#onUnplugged(), { signal });

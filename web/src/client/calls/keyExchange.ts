@@ -1,6 +1,9 @@
 /**
  * Exchanges the keys of a call between devices, in the format of Element Call. The SDK's exchange silently skips a device
  * that it does not know yet, which then never hears this one. This one repeats until every device has the key.
+ *
+ * What a phone can decrypt, the server can. So it gets a key only while hosts allow telephones and the user has been
+ * warned, and only one that was made after that. The warning stays until this device has stopped using that key.
  */
 import {
     ClientEvent,
@@ -12,7 +15,10 @@ import {
 } from "matrix-js-sdk";
 import type { MatrixRTCSession } from "matrix-js-sdk/lib/matrixrtc/MatrixRTCSession";
 import { rotationDueIn } from "../../model/keyRotation.ts";
+import { isTelephone } from "../../model/telephones.ts";
 import { sleep } from "../sdk/crypto.ts";
+import { callMembers } from "./callEvents.ts";
+import { allowsTelephones } from "./callOrder.ts";
 import { CallTrust, type Device } from "./callTrust.ts";
 import { cryptoOf } from "../sdk/internals.ts";
 import { logged, logFailure } from "../../model/failureLog.ts";
@@ -57,6 +63,8 @@ export class KeyExchange {
     #timer: ReturnType<typeof setTimeout> | undefined;
     #state: "idle" | "busy" | "outdated" | "stopped" = "idle";
     #failures = 0;
+    /** A phone has the key that is in use, or one that is about to be. */
+    #isExposed = false;
     #hasSent: () => void = () => undefined;
     /** Resolves after the first attempt to send the key to those in the call. */
     readonly firstSent = new Promise<void>((resolve) => {
@@ -75,10 +83,15 @@ export class KeyExchange {
         this.#own = { ...newKey(0), isUsed: true };
         onKey(this.#own, this.#identity());
         sdk.on(ClientEvent.ReceivedToDeviceMessage, this.#receive);
+
+        const warning = this.trust.telephoneWarning;
+        warning.subscribe(() => warning.getSnapshot() === "given" && this.update());
+        this.#updateWarning();
     }
 
-    /** Call this when the members of the call, or the own role, have changed. */
+    /** Call this when the members of the call, or its rules, have changed. */
     update(): void {
+        this.#updateWarning();
         this.#useEarlyKeys();
         if (this.#state === "busy") this.#state = "outdated";
         if (this.#state === "idle") void this.#run();
@@ -101,6 +114,29 @@ export class KeyExchange {
 
     #identity(): string {
         return `${this.sdk.getSafeUserId()}:${this.sdk.getDeviceId()}`;
+    }
+
+    #updateWarning(): void {
+        // The session learns of members a moment after the room, which would be late for a latecomer.
+        const isPresent = hasTelephone(callMembers(this.room));
+        this.trust.telephoneWarning.update({
+            areAllowed: allowsTelephones(this.room),
+            canHear: isPresent || (this.#isExposed && this.sends()),
+        });
+    }
+
+    #mayGetKey(userId: string): boolean {
+        if (this.room.getMember(userId)?.membership !== "join") return false;
+        if (!isTelephone(userId)) return true;
+
+        return allowsTelephones(this.room) && this.trust.telephoneWarning.getSnapshot() === "given";
+    }
+
+    #use(key: OwnKey): void {
+        this.onKey(key, this.#identity());
+
+        if (key === this.#own) this.#isExposed = hasTelephone([...key.holders.values()]);
+        this.#updateWarning();
     }
 
     #mayRequest(key: string): boolean {
@@ -135,7 +171,7 @@ export class KeyExchange {
     #members(): Member[] {
         const me = { userId: this.sdk.getSafeUserId(), deviceId: this.sdk.getDeviceId()! };
         return this.session.memberships
-            .filter((one) => !isSameDevice(one, me) && this.room.getMember(one.userId)?.membership === "join")
+            .filter((one) => !isSameDevice(one, me) && this.#mayGetKey(one.userId))
             .map((one) => ({
                 userId: one.userId,
                 deviceId: one.deviceId,
@@ -164,10 +200,12 @@ export class KeyExchange {
         if (!isMember) return null;
         const members = this.#members();
         const dueMs = this.#rotationDueIn(members);
-        if (dueMs === 0 && this.sends()) this.#own = newKey((this.#own.index + 1) % INDEXES);
+        // A listener who becomes a speaker in the meantime must not send a key that is due.
+        const sends = this.sends();
+        if (dueMs === 0 && sends) this.#own = newKey((this.#own.index + 1) % INDEXES);
         const me = { userId: this.sdk.getSafeUserId(), deviceId: this.sdk.getDeviceId()! };
         await this.trust.check([me, ...members], [...this.#own.holders.values()]);
-        if (!this.sends()) return this.trust.getSnapshot().code ? null : RETRY_MAX_MS;
+        if (!sends) return this.trust.getSnapshot().code ? null : RETRY_MAX_MS;
         const lacking = members.filter(({ id }) => !this.#own.delivered.has(id));
         let isAccepted = true;
         for (let at = 0; at < lacking.length; at += DEVICES_PER_REQUEST)
@@ -178,7 +216,7 @@ export class KeyExchange {
         // While the server takes no messages, the call goes on with the old key.
         if (isAccepted && !this.#own.isUsed) {
             const key = Object.assign(this.#own, { isUsed: true });
-            void sleep(USE_DELAY_MS).then(() => this.onKey(key, this.#identity()));
+            void sleep(USE_DELAY_MS).then(() => this.#use(key));
         }
         const isComplete = members.every(({ id }) => this.#own.delivered.has(id));
         this.#failures = isComplete ? 0 : this.#failures + 1;
@@ -190,10 +228,12 @@ export class KeyExchange {
         const own = this.#own;
         const ids = new Set(members.map(({ id }) => id));
         const leavers = [...own.holders.values()].filter(({ id }) => !ids.has(id));
+        const newcomers = members.filter(({ id }) => !own.holders.has(id));
         return rotationDueIn({
             ageMs: performance.now() - own.madeAt,
             devices: members.length + 1,
-            hasNewcomer: members.some(({ id }) => !own.holders.has(id)),
+            hasNewcomer: newcomers.length > 0,
+            involvesTelephone: hasTelephone([...newcomers, ...leavers]),
             hasLeaver: leavers.length > 0,
             hasExpelled: leavers.some(({ userId }) => {
                 const member = this.room.getMember(userId);
@@ -202,7 +242,11 @@ export class KeyExchange {
         });
     }
 
-    async #send(members: Member[]): Promise<void> {
+    async #send(lacking: Member[]): Promise<void> {
+        // A host may have changed their mind while the devices were checked.
+        const members = lacking.filter(({ userId }) => this.#mayGetKey(userId));
+        this.#isExposed ||= hasTelephone(members);
+
         const own = this.#own;
         const content = {
             keys: { index: own.index, key: encodeBase64(own.bytes) },
@@ -237,6 +281,9 @@ export class KeyExchange {
 
 const isSameDevice = (one: Device, other: Device): boolean =>
     one.userId === other.userId && one.deviceId === other.deviceId;
+
+const hasTelephone = (devices: readonly { userId: string }[]): boolean =>
+    devices.some(({ userId }) => isTelephone(userId));
 
 function newKey(index: number): OwnKey {
     const bytes = crypto.getRandomValues(new Uint8Array(KEY_BYTES));

@@ -21,7 +21,8 @@ export interface LocalMediaState extends Record<MediaSourceName, MediaStreamTrac
 const INPUTS = ["microphone", "camera"] as const;
 const SCREEN = {
     video: { height: { max: 1440 }, frameRate: 15 },
-    audio: { autoGainControl: false, noiseSuppression: false },
+    // The system's sound contains the voices of the call. Browsers that cannot leave them out cancel their echo.
+    audio: { autoGainControl: false, noiseSuppression: false, restrictOwnAudio: true, echoCancellation: true },
     selfBrowserSurface: "exclude",
 };
 
@@ -29,6 +30,9 @@ export class LocalMedia extends Store<LocalMediaState> {
     readonly #inputs = { microphone: new InputDevice("microphone"), camera: new InputDevice("camera") };
     /** The user can stop sharing while the browser's dialog is open. */
     #screenRequest = 0;
+    /** The devices that are open unless the call is on hold. */
+    readonly #wanted = { microphone: false, camera: false };
+    #held = false;
     #stopped = false;
 
     constructor() {
@@ -51,13 +55,22 @@ export class LocalMedia extends Store<LocalMediaState> {
     }
 
     /** Opens the microphone without unmuting it. */
-    async openMicrophone(): Promise<void> {
-        if (!this.#stopped) await this.#inputs.microphone.open();
+    openMicrophone(): Promise<void> {
+        return this.#switch("microphone", true);
     }
 
-    async setCamera(on: boolean): Promise<void> {
-        if (on && !this.#stopped) await this.#inputs.camera.open();
-        else this.#inputs.camera.close();
+    setCamera(on: boolean): Promise<void> {
+        return this.#switch("camera", on);
+    }
+
+    /** A call on hold has no open device. Microphone and camera return as they were, but a shared screen does not. */
+    setHeld(held: boolean): void {
+        // A camera that was unplugged or has failed must stay off.
+        if (held) this.#wanted.camera = this.#inputs.camera.isOn;
+        this.#held = held;
+
+        for (const device of INPUTS) void this.#switch(device, this.#wanted[device]);
+        if (held) void this.setScreen(false);
     }
 
     setCameraStep(cameraStep: number): void {
@@ -68,9 +81,10 @@ export class LocalMedia extends Store<LocalMediaState> {
     async setScreen(on: boolean): Promise<void> {
         const request = ++this.#screenRequest;
         // The user can close the browser's dialog without a choice.
-        const stream = on
-            ? await navigator.mediaDevices.getDisplayMedia(SCREEN).catch(logged("localMedia", null))
-            : null;
+        const stream =
+            on && !this.#held
+                ? await navigator.mediaDevices.getDisplayMedia(SCREEN).catch(logged("localMedia", null))
+                : null;
         if (this.#stopped || request !== this.#screenRequest) return stopAll(stream);
         const picture = stream?.getVideoTracks()[0] ?? null;
         if (picture) picture.contentHint = "detail";
@@ -89,6 +103,13 @@ export class LocalMedia extends Store<LocalMediaState> {
         for (const device of INPUTS) this.#inputs[device].stop();
         this.#replace("screen", null);
         this.#replace("screenSound", null);
+    }
+
+    async #switch(device: InputKind, on: boolean): Promise<void> {
+        this.#wanted[device] = on;
+
+        if (on && !this.#held && !this.#stopped) await this.#inputs[device].open();
+        else this.#inputs[device].close();
     }
 
     #onInput(device: InputKind): void {

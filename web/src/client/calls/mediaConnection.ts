@@ -10,12 +10,14 @@ import {
     type RoomOptions,
 } from "livekit-client";
 import type { CallConnection, ConnectionEnd } from "../../continuity/callFailover.ts";
+import { Failure, type FailureKind } from "../failures.ts";
 import { socketUrl, type CallToken } from "./callAccess.ts";
 import type { KeyWorker } from "./callKeys.ts";
+import { connectionFailure } from "./connectionFailure.ts";
 import { deviceChoice } from "./deviceChoice.ts";
 import type { LocalMedia, MediaSourceName } from "./localMedia.ts";
 import { TrackPublisher } from "./trackPublisher.ts";
-import { logged } from "../../model/failureLog.ts";
+import { logged, logFailure } from "../../model/failureLog.ts";
 
 const ENDS: Partial<Record<DisconnectReason, ConnectionEnd>> = {
     [DisconnectReason.DUPLICATE_IDENTITY]: "replaced",
@@ -60,11 +62,15 @@ export interface CallResources {
 export class MediaConnection implements CallConnection {
     readonly room: Room;
     readonly ended: Promise<ConnectionEnd>;
+    /** Why `open` has failed, if that is known. */
+    failure: FailureKind | null = null;
     readonly #publishers: TrackPublisher[] = [];
     readonly #voices = new Set<RemoteTrack>();
     readonly #timer = setInterval(() => this.#checkMediaPath(), CHECK_INTERVAL_MS);
+    readonly #stopFollowingChoice = deviceChoice.subscribe(() => this.#useSpeaker());
     #end: (why: ConnectionEnd) => void = () => undefined;
     #closed = false;
+    #isSignalling = false;
     #traffic = { packetsSent: 0, bytesReceived: 0, unansweredChecks: 0 };
 
     constructor(
@@ -93,8 +99,13 @@ export class MediaConnection implements CallConnection {
                 if (!sender || !topic || call.accepts?.(sender) === false) return;
                 call.onMessage(topic, sender.identity, new TextDecoder().decode(bytes));
             })
+            // LiveKit's client leaves a speaker that is unplugged, but does not return to it.
+            .on(RoomEvent.MediaDevicesChanged, () => deviceChoice.getSnapshot().speaker && this.#useSpeaker())
             // The voice is negotiated while the media connection is being established.
-            .once(RoomEvent.SignalConnected, () => this.#publish("microphone"));
+            .once(RoomEvent.SignalConnected, () => {
+                this.#isSignalling = true;
+                this.#publish("microphone");
+            });
         for (const event of CHANGES) this.room.on(event, call.onChange);
         this.room.on(RoomEvent.ParticipantPermissionsChanged, () => this.updateVoices());
     }
@@ -107,7 +118,11 @@ export class MediaConnection implements CallConnection {
             await this.room.connect(socketUrl(this.node), token);
         } catch (error) {
             if ((error as { status?: number }).status === 401) this.call.token.discard();
-            throw error;
+            if (this.#closed) throw error;
+
+            logFailure("mediaConnection", error);
+            this.failure = this.#isSignalling ? "call-media" : await connectionFailure(error, this.node, token);
+            throw new Failure(this.failure);
         }
         void Promise.resolve(this.call.keysSent).then(() => {
             for (const name of ["camera", "screen", "screenSound"] as const) this.#publish(name);
@@ -135,11 +150,21 @@ export class MediaConnection implements CallConnection {
     close(): void {
         this.#closed = true;
         clearInterval(this.#timer);
+        this.#stopFollowingChoice();
         // A room that closes tells the encryption worker to forget its tracks, which the next room may already receive.
         this.room.removeAllListeners();
         for (const publisher of this.#publishers) publisher.stop();
         for (const voice of this.#voices) voice.detach();
         this.room.disconnect().catch(logged("mediaConnection"));
+    }
+
+    #useSpeaker(): void {
+        const use = (id: string): Promise<boolean> => this.room.switchActiveDevice("audiooutput", id);
+
+        // Browsers that cannot change the speaker list none.
+        use(deviceChoice.getSnapshot().speaker ?? "")
+            .catch(() => use(""))
+            .catch(logged("mediaConnection"));
     }
 
     /** When the network changes, LiveKit's client would wait ten more seconds for the old path to recover. */

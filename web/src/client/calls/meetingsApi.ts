@@ -19,7 +19,14 @@ export class InvalidMeeting extends Failure {
     }
 }
 
-async function send(method: string, path: string, body?: object, token?: string | null): Promise<Response> {
+/** The server does not call a phone. `reason` is a code of the API. */
+export class DiallingRefused extends Failure {
+    constructor(readonly reason: string) {
+        super("forbidden");
+    }
+}
+
+export async function send(method: string, path: string, body?: object, token?: string | null): Promise<Response> {
     const headers = { "Content-Type": "application/json", ...(token && { Authorization: `Bearer ${token}` }) };
     const init = { method, headers, body: body && JSON.stringify(body) };
     const response = await networkFetch(baseUrl() + PREFIX + path, init).catch((error: unknown) => {
@@ -27,6 +34,7 @@ async function send(method: string, path: string, body?: object, token?: string 
     });
     if (response.ok) return response;
     const refusal = (await response.json().catch(() => ({}))) as Record<string, unknown>;
+    if (typeof refusal.reason === "string") throw new DiallingRefused(refusal.reason);
     if (response.status === 400 && typeof refusal.error === "string") throw new InvalidMeeting(refusal.error);
     throw refusal.errcode ? failureOf(refusal.errcode, refusal.retry_after_ms) : new Failure("offline");
 }

@@ -20,7 +20,7 @@ const RETRY_PAUSE_MAX_MS = 5_000;
 /** A connection that ends earlier counts as a failed attempt. */
 const STABLE_AFTER_MS = 5_000;
 
-interface Call extends Pick<CallResources, "onChange" | "onMessage"> {
+interface Call extends Pick<CallResources, "accepts" | "onChange" | "onMessage"> {
     sdk: MatrixClient;
     roomId: string;
     keys: CallKeys | null;
@@ -55,6 +55,7 @@ class SiteListener {
         const token = new CallToken(sdk, roomId, { server: this.server, node: this.#node });
         // Hosts need not trust another site to mute its people.
         const accepts = (one: Participant): boolean =>
+            this.call.accepts?.(one) !== false &&
             publishesAt(this.server, one, this.session) &&
             this.call.order.roleOf(userIdOf(one, this.session)) === "speaker";
         const keys = this.call.keys?.startWorker() ?? null;

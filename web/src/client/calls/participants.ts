@@ -7,6 +7,7 @@ import type { Person } from "../../model/timeline.ts";
 import { personOf } from "../timeline/eventToItem.ts";
 import type { CallOrder } from "./callOrder.ts";
 import type { Gesture, Gestures } from "./gestures.ts";
+import type { HoldNotices } from "./holdNotices.ts";
 import type { LocalMediaState } from "./localMedia.ts";
 import type { MissingSound } from "./missingSound.ts";
 
@@ -23,6 +24,8 @@ export interface CallParticipant extends Gesture {
     own: boolean;
     speaking: boolean;
     muted: boolean;
+    /** They have put the call on hold. */
+    holding: boolean;
     camera: Picture | null;
     screen: Picture | null;
     /** The microphone is on, but nothing of it is played. */
@@ -97,6 +100,7 @@ export class ParticipantList {
         private readonly gestures: Gestures,
         private readonly order: CallOrder,
         private readonly missingSound: MissingSound,
+        private readonly holds: HoldNotices,
     ) {}
 
     /** The media server does not tell who listens, so they are taken from the room. */
@@ -129,6 +133,7 @@ export class ParticipantList {
         const members = new Map(seen.map((member) => [member.rtcBackendIdentity, member.userId]));
         const absent = {
             speaking: false,
+            holding: false,
             soundMissing: false,
             camera: null,
             screen: null,
@@ -154,6 +159,7 @@ export class ParticipantList {
             own: true,
             speaking: call?.localParticipant.isSpeaking ?? false,
             muted: media.muted || !media.microphone,
+            holding: false,
             camera: ownPicture(media.camera),
             screen: ownPicture(media.screen),
             paused: false,
@@ -173,6 +179,7 @@ export class ParticipantList {
             own: false,
             speaking: one.isSpeaking,
             muted: !one.isMicrophoneEnabled,
+            holding: this.holds.isHolding(one.identity),
             soundMissing: this.missingSound.check(one, isLineThin),
             camera: pictureOf(one, Track.Source.Camera),
             screen: pictureOf(one, Track.Source.ScreenShare),

@@ -9,25 +9,20 @@ import {
     decodeRecoveryKey,
     deriveRecoveryKeyFromPassphrase,
     type KeyBackupInfo,
-    type KeyBackupSession,
 } from "matrix-js-sdk/lib/crypto-api/index.js";
 import type { AESEncryptedSecretStoragePayload } from "matrix-js-sdk/lib/@types/AESEncryptedSecretStoragePayload.js";
 import type { SecretStorageKeyDescription } from "matrix-js-sdk/lib/secret-storage.js";
 import decryptSecret from "matrix-js-sdk/lib/utils/decryptAESSecretStorageItem.js";
 import { Failure } from "../failures.ts";
 import { apiPath, request, withFailure } from "../request.ts";
+import { importBackup } from "./backupImport.ts";
 import { logFailure } from "../../model/failureLog.ts";
 
 const VERSION = "0";
-const KEYS_AT_ONCE = 200;
 
 interface CopiedStorage {
     key?: SecretStorageKeyDescription;
     secret?: AESEncryptedSecretStoragePayload;
-}
-
-interface BackupKeys {
-    rooms: Record<string, { sessions: Record<string, KeyBackupSession> }>;
 }
 
 async function decodeKey(text: string, { passphrase }: SecretStorageKeyDescription): Promise<Uint8Array<ArrayBuffer>> {
@@ -61,20 +56,7 @@ export function importCopiedBackup(client: MatrixClient, text: string): Promise<
         const crypto = client.getCrypto() as CryptoBackend;
         const privateKey = await openStorage(client, text);
         const backup = await request<KeyBackupInfo>(client, "GET", `/room_keys/version/${VERSION}`);
-        const { rooms } = await request<BackupKeys>(client, "GET", "/room_keys/keys", undefined, { version: VERSION });
-        const decryptor = await crypto.getBackupDecryptor(backup, privateKey);
-        let count = 0;
-        try {
-            for (const [room_id, { sessions }] of Object.entries(rooms)) {
-                for (const remaining = Object.entries(sessions); remaining.length > 0; ) {
-                    const keys = await decryptor.decryptSessions(Object.fromEntries(remaining.splice(0, KEYS_AT_ONCE)));
-                    await crypto.importRoomKeys(keys.map((key) => ({ ...key, room_id })));
-                    count += keys.length;
-                }
-            }
-        } finally {
-            decryptor.free();
-        }
+        const count = await importBackup(client, VERSION, privateKey, backup);
         // An account without a backup of its own continues the copy.
         if ((await crypto.getKeyBackupInfo())?.version === VERSION) {
             await crypto.storeSessionBackupPrivateKey(privateKey, VERSION);

@@ -8,7 +8,6 @@ import {
     type GeneratedSecretStorageKey,
     type KeyBackupInfo,
 } from "matrix-js-sdk/lib/crypto-api/index.js";
-import { loadWithRetry } from "../../model/loadWithRetry.ts";
 import { debounceOnce, Store } from "../../model/store.ts";
 import { restoreDeviceKeys, type DeviceKeys } from "./deviceKeys.ts";
 import { Failure, toFailure } from "../failures.ts";
@@ -34,6 +33,8 @@ export interface SecurityView {
     /** There is a recovery key. It can also be a passphrase. */
     recovery: boolean;
     passphrase: boolean;
+    /** There is secret storage, if only with a key that the person may never have seen. */
+    hasStorage?: boolean;
     /** Other verified devices, which can verify this one. */
     otherDevices: number;
     /** The server has a key backup. */
@@ -57,14 +58,15 @@ export interface KeyringHooks {
     unlock(): Promise<boolean>;
     /** Called before the server receives a new user's identity, so that closing the page never loses it. */
     beforeFirstIdentity(): Promise<void>;
+    /** Brings back a key backup that another app has deleted for a reset, without finishing that. */
+    undoReset(): Promise<void>;
     /** The lock of this password still has the previous identity. */
     afterReset(password: PasswordProof): Promise<void>;
-    /** These two are called while the recovery key is at hand. */
-    readSecretStorage(): Promise<void>;
-    writeSecretStorage(): Promise<void>;
 }
 
-const BACKUP_KEY = "m.megolm_backup.v1";
+export const BACKUP_KEY = "m.megolm_backup.v1";
+/** Marks a key of secret storage that was made unasked. Nobody has written it down, so it is no spare. */
+export const AUTOMATIC = "io.alphorn.automatic";
 
 const NONE: SecurityView = {
     state: "unknown",
@@ -98,7 +100,7 @@ export class Security extends Store<SecurityView> {
 
     constructor(
         private readonly client: MatrixClient,
-        private readonly keys: SecretStorageKeys,
+        readonly keys: SecretStorageKeys,
         private readonly reauthentication: Reauthentication,
     ) {
         super(NONE);
@@ -133,61 +135,6 @@ export class Security extends Store<SecurityView> {
     /** Creates a recovery key without saving it. With a passphrase, both the key and the passphrase work. */
     async createRecoveryKey(passphrase?: string): Promise<GeneratedSecretStorageKey> {
         return this.#crypto().createRecoveryKeyFromPassphrase(passphrase);
-    }
-
-    /** Replaces the previous recovery key. */
-    async saveRecoveryKey(key: GeneratedSecretStorageKey): Promise<void> {
-        try {
-            const crypto = this.#crypto();
-            const { privateKeysCachedLocally: here } = await crypto.getCrossSigningStatus();
-            // The new recovery key could not decrypt keys that this device does not have.
-            if (!here.masterKey || !here.selfSigningKey || !here.userSigningKey) throw new Failure("unknown");
-            await crypto.bootstrapSecretStorage({
-                createSecretStorageKey: async () => ({ ...key, privateKey: key.privateKey.slice() }),
-                setupNewSecretStorage: true,
-                // Never replaces a backup that another device or the recovery key can still decrypt.
-                setupNewKeyBackup: (await crypto.getKeyBackupInfo()) === null,
-            });
-            await this.#keyring.writeSecretStorage();
-            await this.#update();
-        } catch (error) {
-            throw toFailure(error);
-        } finally {
-            this.keys.clear();
-        }
-    }
-
-    /**
-     * Verifies this device with the recovery key or passphrase, and restores older message keys. Returns true if there
-     * are any.
-     */
-    async unlockWithKey(text: string): Promise<boolean> {
-        const storage = this.client.secretStorage;
-        const found = await storage.getKey().catch((error: unknown) => Promise.reject(toFailure(error)));
-        if (!found) throw new Failure("not-found");
-        const [id, info] = found;
-        const { decodeKey } = await loadWithRetry(() => import("./typedKey.ts"));
-        const key = await decodeKey(text, info.passphrase);
-        if (!key || !(await storage.checkKey(key, info))) throw new Failure("wrong-key");
-        try {
-            this.keys.add(id, key);
-            const crypto = this.#crypto();
-            await this.#keyring.readSecretStorage();
-            await crypto.bootstrapCrossSigning({});
-            await crypto.loadSessionBackupPrivateKeyFromSecretStorage().catch((error: unknown) => {
-                // The device is verified even if there is no key backup.
-                logFailure("no keys to fetch", error);
-            });
-            await crypto.checkKeyBackupAndEnable();
-            await this.#keyring.writeSecretStorage();
-        } catch (error) {
-            throw toFailure(error);
-        } finally {
-            this.keys.clear();
-        }
-        await this.#update();
-        void this.restoreKeyBackup();
-        return this.getSnapshot().canDecryptBackup;
     }
 
     /** Creates a new identity. Everything that only the old keys can decrypt is lost. */
@@ -284,6 +231,7 @@ export class Security extends Store<SecurityView> {
         const { privateKeysCachedLocally: here } = await crypto.getCrossSigningStatus();
         if (this.#identityFinished || !here.masterKey || !here.selfSigningKey) return false;
         if (!verified) await crypto.crossSignDevice(this.client.getDeviceId()!);
+        await this.#keyring.undoReset();
         const backup = await crypto.getKeyBackupInfo();
         if (backup === null || (await this.#isOrphaned(crypto, backup))) await crypto.resetKeyBackup();
         this.#identityFinished = true;
@@ -294,7 +242,7 @@ export class Security extends Store<SecurityView> {
     async #isOrphaned(crypto: CryptoApi, backup: KeyBackupInfo): Promise<boolean> {
         if (backup.count !== 0 || (await crypto.isKeyBackupTrusted(backup)).matchesDecryptionKey) return false;
         const inSecretStorage = (await this.client.secretStorage.isStored(BACKUP_KEY)) !== null;
-        if (inSecretStorage) return false;
+        if (inSecretStorage && (await this.#ownRecoveryKey())) return false;
         return this.#unlockedBySignIn || (await this.#countOtherDevices(crypto, this.client.getSafeUserId())) === 0;
     }
 
@@ -320,7 +268,7 @@ export class Security extends Store<SecurityView> {
             if (mine && (await this.#finishIdentity(mine.crossSigningVerified && !this.#signatureLost)))
                 mine = await look();
             const verified = mine?.crossSigningVerified === true;
-            const storage = await this.client.secretStorage.getKey();
+            const storage = await this.#ownRecoveryKey();
             const backup = await crypto.getKeyBackupInfo();
             const sealed = storage === null ? null : await this.client.secretStorage.isStored(BACKUP_KEY);
             const keysStored = storage !== null && (await crypto.getCrossSigningStatus()).privateKeysInSecretStorage;
@@ -328,6 +276,7 @@ export class Security extends Store<SecurityView> {
                 ...this.getSnapshot(),
                 state: !verified ? "unverified" : keysStored ? "ready" : "no-recovery",
                 recovery: storage !== null,
+                hasStorage: await this.client.secretStorage.hasKey(),
                 passphrase: storage !== null && storage[1].passphrase !== undefined,
                 otherDevices: await this.#countOtherDevices(crypto, me),
                 backup: backup !== null,
@@ -339,6 +288,11 @@ export class Security extends Store<SecurityView> {
             // Without keys the user's messages are not safe, and nothing else triggers another update.
             if (this.client.clientRunning) setTimeout(() => this.#scheduleUpdate(), RETRY_MS);
         }
+    }
+
+    async #ownRecoveryKey(): ReturnType<MatrixClient["secretStorage"]["getKey"]> {
+        const found = await this.client.secretStorage.getKey();
+        return found && !(AUTOMATIC in found[1]) ? found : null;
     }
 
     async #compareKeyBackup(crypto: CryptoApi): Promise<void> {

@@ -20,7 +20,7 @@ import { logged, logFailure } from "../../model/failureLog.ts";
 
 const API = "/_matrix/client/unstable/org.matrix.msc3814.v1";
 /** Where Element looks for the key. */
-const SECRET_NAME = "org.matrix.msc3814";
+export const DEHYDRATION_SECRET = "org.matrix.msc3814";
 
 /** Each start reads all of the device's messages, so it is replaced when it has this many. */
 const MESSAGES_USUAL_MAX = 100;
@@ -83,15 +83,8 @@ export class DehydratedDevice {
 
     /** Call this while the recovery key is at hand, before it unlocks this device. */
     async readSecretStorage(): Promise<void> {
-        const stored = await this.client.secretStorage.get(SECRET_NAME).catch(logged("dehydratedDevice"));
+        const stored = await this.client.secretStorage.get(DEHYDRATION_SECRET).catch(logged("dehydratedDevice"));
         this.#foreignKey = stored ? fromBase64(stored) : null;
-    }
-
-    /** Call this while the recovery key is at hand. */
-    async writeSecretStorage(): Promise<void> {
-        const masterKey = await privateMasterKey(this.client);
-        if (masterKey)
-            await this.client.secretStorage.store(SECRET_NAME, toBase64(await keyOf(masterKey)).replace(/=/g, ""));
     }
 
     async #collect(): Promise<void> {
@@ -202,4 +195,9 @@ export class DehydratedDevice {
 
 function keyOf(masterKey: string): Promise<Bytes> {
     return hkdf(fromBase64(masterKey), `${KEYRING}.dehydrated_device`, 256);
+}
+
+/** The key as secret storage has it. */
+export async function dehydrationSecret(masterKey: string): Promise<string> {
+    return toBase64(await keyOf(masterKey)).replace(/=/g, "");
 }

@@ -8,6 +8,9 @@ import type { KeyringHooks, Security } from "../encryption/security.ts";
 import { KEYRING, PASSKEY_CHANNEL, type Passkey, type UnlockCredentials } from "../session/credentials.ts";
 import { DehydratedDevice } from "./dehydratedDevice.ts";
 import { flushKeyBackup, privateMasterKey, sendToDevices, sleep } from "../sdk/crypto.ts";
+import { toFailure } from "../failures.ts";
+import { request } from "../request.ts";
+import { SIGN_IN_API } from "../session/signInOptions.ts";
 import { Job } from "./job.ts";
 import { Pairing } from "./pairing.ts";
 import { ConsentStore } from "./repair/consents.ts";
@@ -15,6 +18,9 @@ import { Invites } from "./repair/invites.ts";
 import { KeyRequests } from "./repair/keyRequests.ts";
 import { MissingKeys } from "./repair/missingKeys.ts";
 import { ANSWER, REQUEST, type KeyAnswer, type KeyRequest } from "./repair/protocol.ts";
+import { DEFAULT_KEY, SecretStorage } from "./secretStorage.ts";
+import { cryptoOf } from "../sdk/internals.ts";
+import { withholdFromUnsignedDevices } from "../sdk/unsignedDevices.ts";
 import { Unlocking } from "./unlocking.ts";
 import { countUnreadMessagesOnce } from "./unreadCounts.ts";
 import { logged, logFailure } from "../../model/failureLog.ts";
@@ -28,12 +34,15 @@ const PAIRING_WAIT_MS = 8_000;
 export class Keyring implements KeyringHooks {
     readonly unlocking: Unlocking;
     readonly dehydrated: DehydratedDevice;
+    readonly secretStorage: SecretStorage;
     readonly pairing: Pairing;
     readonly missing: MissingKeys;
     readonly requests: KeyRequests;
     readonly invites: Invites;
     /** Stores the locks and creates the dehydrated device: afterwards the loss of this device loses nothing. */
     readonly #secure: Job;
+    /** This can take long, and signing out does not wait for it. */
+    readonly #merge: Job;
     readonly #announcements: Announcements;
     readonly #stopping = new AbortController();
     /** Resolves after the first sync and the first attempt to unlock. */
@@ -59,7 +68,11 @@ export class Keyring implements KeyringHooks {
             carryOver: (deviceId: string) => this.#carryOver(deviceId),
         };
         this.dehydrated = new DehydratedDevice(client, inbox, signal);
+        this.secretStorage = new SecretStorage(client, security, this.dehydrated);
         this.#secure = new Job("store the keys", signal, () => this.#secureKeys());
+        this.#merge = new Job("read earlier key backups", signal, async () => {
+            if (await this.unlocking.secrets.readEarlierBackups()) await this.unlocking.update();
+        });
     }
 
     /** Call this when the crypto store is open, and before the first sync. */
@@ -71,10 +84,14 @@ export class Keyring implements KeyringHooks {
             this.pairing.receive(message).catch((error: unknown) => logFailure("cannot pass on the keys", error));
         });
         this.client.on(CryptoEvent.UserTrustStatusChanged, (userId) => this.requests.reconsider(userId));
-        this.client.on(ClientEvent.AccountData, (event) => {
+        this.client.on(ClientEvent.AccountData, (event, before) => {
+            // Another app has begun a reset, or the server has undone one.
+            if (event.getType() === DEFAULT_KEY && before)
+                cryptoOf(this.client).checkKeyBackupAndEnable().catch(logged("keyring"));
             if (event.getType() === `${KEYRING}.consents`) this.requests.reconsider();
         });
         countUnreadMessagesOnce(this.client);
+        withholdFromUnsignedDevices(this.client);
         this.#followSecurity();
         this.#followPasskeys();
     }
@@ -98,7 +115,8 @@ export class Keyring implements KeyringHooks {
 
     /** Tries a previous password, or a passkey that the sign-in did not need. */
     async unlockWith(credentials: UnlockCredentials): Promise<void> {
-        await this.unlocking.unlockWith(credentials);
+        // A lock of an earlier identity does not verify this device, but it opens earlier backups.
+        await this.unlocking.unlockWith(credentials).finally(() => this.#secure.schedule());
         await this.security.refresh();
     }
 
@@ -119,17 +137,21 @@ export class Keyring implements KeyringHooks {
         return this.unlocking.update(true);
     }
 
+    async undoReset(): Promise<void> {
+        const crypto = cryptoOf(this.client);
+        const backup = await crypto.getKeyBackupInfo();
+        if (backup && (await crypto.isKeyBackupTrusted(backup)).matchesDecryptionKey) return;
+
+        await request(this.client, "POST", "/undo-reset", {}, undefined, SIGN_IN_API).catch((error: unknown) => {
+            // During an upgrade, a node may not know this request.
+            if (toFailure(error).kind === "offline") throw error;
+        });
+        await crypto.checkKeyBackupAndEnable();
+    }
+
     async afterReset({ credentials }: { credentials: UnlockCredentials }): Promise<void> {
         await this.unlocking.addIfMissing(credentials);
         this.#secure.schedule();
-    }
-
-    readSecretStorage(): Promise<void> {
-        return this.dehydrated.readSecretStorage();
-    }
-
-    writeSecretStorage(): Promise<void> {
-        return this.dehydrated.writeSecretStorage();
     }
 
     #followSecurity(): void {
@@ -167,6 +189,8 @@ export class Keyring implements KeyringHooks {
             ])
                 job.schedule();
         });
+        await this.secretStorage.update();
+        this.#merge.schedule();
     }
 
     #receiveAll(events: readonly IToDeviceEvent[]): void {
@@ -181,8 +205,10 @@ export class Keyring implements KeyringHooks {
     }
 
     async #carryOver(deviceId: string): Promise<void> {
-        for (const [from, request] of this.requests.open())
-            await sendToDevices(this.client, CARRIED, [[this.client.getSafeUserId(), [deviceId], { from, request }]]);
+        for (const [from, open] of this.requests.open())
+            await sendToDevices(this.client, CARRIED, [
+                [this.client.getSafeUserId(), [deviceId], { from, request: open }],
+            ]);
     }
 }
 

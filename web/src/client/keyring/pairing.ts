@@ -5,7 +5,7 @@
 import type { IToDeviceEvent, MatrixClient } from "matrix-js-sdk";
 import { KEYRING } from "../session/credentials.ts";
 import { privateMasterKey, sendToDevices } from "../sdk/crypto.ts";
-import { seal, unseal, type Sealed } from "./storage.ts";
+import { seal, unseal, type Sealed } from "./locks.ts";
 import { cryptoOf } from "../sdk/internals.ts";
 
 const REQUEST = `${KEYRING}.pairing_request`;

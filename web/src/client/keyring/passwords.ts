@@ -1,5 +1,6 @@
 /** What has to happen to the keys when the person enters or changes their password while they are signed in. */
 import type { AlphornClient } from "../client.ts";
+import { logged } from "../../model/failureLog.ts";
 import { Failure } from "../failures.ts";
 import { extendScreenLock } from "../session/credentials.ts";
 import { proveNewPassword, type PasswordProof } from "../session/passwordProof.ts";
@@ -15,14 +16,16 @@ export async function changePassword(
     current?: PasswordProof,
 ): Promise<PasswordProof> {
     const proof = await proveNewPassword(password, [client.session.userId, client.me.getSnapshot().name]);
-    await client.account.changePassword(proof, signOutOthers, current);
+    const old = await client.account.changePassword(proof, signOutOthers, current);
+    // If this fails, the previous password still opens the lock.
+    if (old) await client.keyring.unlocking.moveLock(old.credentials, proof.credentials).catch(logged("passwords"));
     if (client.session.shared) await extendScreenLock(await openVault(), proof.credentials);
     await client.keyring.addCredentials(proof.credentials);
     return proof;
 }
 
 /** Asks for the password. The server checks it, because a typo would lock the keys. */
-function confirmPassword(client: AlphornClient): Promise<PasswordProof | undefined> {
+export function confirmPassword(client: AlphornClient): Promise<PasswordProof | undefined> {
     return client.reauthentication.run((auth, proof) =>
         client.sdk.deleteMultipleDevices([], (auth ?? undefined) as never).then(() => proof),
     );

@@ -2,8 +2,7 @@
 import type { MatrixClient } from "matrix-js-sdk";
 import { NO_LOCKS, type LockView } from "../../model/keyStatus.ts";
 import { Store } from "../../model/store.ts";
-import type { Identities, Secrets } from "../sdk/identities.ts";
-import { fromBase64 } from "../bytes.ts";
+import type { Identities } from "../sdk/identities.ts";
 import { Failure, toFailure } from "../failures.ts";
 import { request } from "../request.ts";
 import { loadCredentials, storeCredentials, type Passkey, type UnlockCredentials } from "../session/credentials.ts";
@@ -13,8 +12,9 @@ import { openVault } from "../session/session.ts";
 import { SIGN_IN_API, type SignInOptions } from "../session/signInOptions.ts";
 import { privateMasterKey } from "../sdk/crypto.ts";
 import * as storage from "./storage.ts";
-import type { Locks, PasswordLock, Sealed } from "./storage.ts";
-import { cryptoOf } from "../sdk/internals.ts";
+import type { Locks } from "./storage.ts";
+import { createPasswordLock, openPasswordLock, seal, unseal, type PasswordLock, type Sealed } from "./locks.ts";
+import { SealedSecrets } from "./secrets.ts";
 import { logged } from "../../model/failureLog.ts";
 
 const PASSKEYS_MAX = 20;
@@ -30,6 +30,7 @@ interface Situation {
 }
 
 export class Unlocking extends Store<LockView> {
+    readonly secrets: SealedSecrets;
     #credentials: UnlockCredentials = {};
     #tried = false;
     /** Deriving a key from a password is slow on purpose, so each is tried once on each lock. */
@@ -41,6 +42,7 @@ export class Unlocking extends Store<LockView> {
         private readonly identities: Identities,
     ) {
         super(NO_LOCKS);
+        this.secrets = new SealedSecrets(client);
     }
 
     async load(): Promise<UnlockCredentials> {
@@ -71,7 +73,7 @@ export class Unlocking extends Store<LockView> {
 
     /** Returns false if the key belongs to an earlier identity. */
     async importMasterKey(masterKey: string): Promise<boolean> {
-        const secrets = await storage.readSealed<Secrets>(this.client, "secrets", masterKey);
+        const secrets = await this.secrets.open(masterKey);
         if (!secrets) return false;
         return this.identities.importSecrets(secrets).then(
             () => true,
@@ -96,6 +98,16 @@ export class Unlocking extends Store<LockView> {
         await this.#setCredentials({ ...credentials, ...this.#credentials });
     }
 
+    /** After a change of the password, the new one opens what the old one did, even if that is not the identity of this device. */
+    async moveLock({ password: old }: UnlockCredentials, { password }: UnlockCredentials): Promise<void> {
+        const found = await this.#look();
+        const opened = old && (await this.#open(found, old.digest));
+        if (!opened || !password || opened === (await privateMasterKey(this.client))) return;
+
+        const lock = await createPasswordLock(opened, password.digest, password.salt);
+        await storage.write(this.client, "password", { ...found.passwords, encrypted: { password: lock } });
+    }
+
     /** The person says that nobody else knows the password with which they have signed in. */
     async confirmPassword(): Promise<void> {
         const { password } = this.#credentials;
@@ -114,7 +126,10 @@ export class Unlocking extends Store<LockView> {
         const [found, masterKey] = await Promise.all([this.#look(), privateMasterKey(this.client)]);
         if (!masterKey) return this.#publish(found, await this.#isPasswordChanged(found));
         const { password, passkey } = this.#credentials;
-        await this.#exchangeSecrets(masterKey);
+        // The lock is about to be replaced, and may be the last way to the backups of an earlier identity.
+        const opened = password && (await this.#open(found, password.digest));
+        if (opened) this.secrets.remember(opened);
+        await this.secrets.exchange(masterKey);
         if (passkey) await this.#storePasskey(found, masterKey, passkey);
         const needsDecision = !(await this.#storePassword(found, masterKey, isFirstIdentity));
         // Credentials that were added in the meantime are for the next run.
@@ -123,10 +138,10 @@ export class Unlocking extends Store<LockView> {
         this.#publish(found, needsDecision);
     }
 
-    async #unlock({ password, passkey }: UnlockCredentials): Promise<boolean> {
+    async #unlock({ password, passkey, masterKey }: UnlockCredentials): Promise<boolean> {
+        if (masterKey && (await this.importMasterKey(masterKey))) return true;
         const found = await this.#look();
-        const byPasskey =
-            passkey && (await storage.unseal(found.passkeys.encrypted?.[passkey.id], passkey.secret, "passkey"));
+        const byPasskey = passkey && (await unseal(found.passkeys.encrypted?.[passkey.id], passkey.secret, "passkey"));
         if (byPasskey && (await this.importMasterKey(byPasskey))) return true;
         const byPassword = password && found.allowsPassword && (await this.#open(found, password.digest));
         if (byPassword && (await this.importMasterKey(byPassword))) return true;
@@ -158,7 +173,7 @@ export class Unlocking extends Store<LockView> {
     #open({ passwords }: Situation, digest: string): Promise<string | null> {
         const lock = passwords.encrypted?.password;
         const key = `${lock?.mac} ${digest}`;
-        const attempt = this.#attempts.get(key) ?? storage.openPasswordLock(lock, digest);
+        const attempt = this.#attempts.get(key) ?? openPasswordLock(lock, digest);
         this.#attempts.set(key, attempt);
         return attempt;
     }
@@ -170,28 +185,10 @@ export class Unlocking extends Store<LockView> {
         return (await this.#open(found, password.digest)) === null;
     }
 
-    /** Takes the key of the key backup from the account data, or puts the secret keys there. */
-    async #exchangeSecrets(masterKey: string): Promise<void> {
-        const crypto = cryptoOf(this.client);
-        const [stored, own, version] = await Promise.all([
-            storage.readSealed<Secrets>(this.client, "secrets", masterKey),
-            crypto.exportSecretsBundle!(),
-            this.identities.backupVersion(),
-        ]);
-        const backup = [own.backup, stored?.backup].find((one) => one?.backup_version === version);
-        if (backup && backup !== own.backup) {
-            await crypto.storeSessionBackupPrivateKey(fromBase64(backup.key), backup.backup_version);
-            await crypto.checkKeyBackupAndEnable();
-        }
-        const secrets = { cross_signing: own.cross_signing, backup: backup ?? stored?.backup };
-        if (JSON.stringify(secrets) !== JSON.stringify(stored))
-            await storage.writeSealed(this.client, "secrets", masterKey, secrets);
-    }
-
     async #storePasskey(found: Situation, masterKey: string, { id, secret }: Passkey): Promise<void> {
         const locks = ofIdentity(found.passkeys, found.identity);
-        if ((await storage.unseal(locks[id], secret, "passkey")) === masterKey) return;
-        const entries = Object.entries({ ...locks, [id]: await storage.seal(masterKey, secret, "passkey") });
+        if ((await unseal(locks[id], secret, "passkey")) === masterKey) return;
+        const entries = Object.entries({ ...locks, [id]: await seal(masterKey, secret, "passkey") });
         found.passkeys = { master_key: found.identity, encrypted: Object.fromEntries(entries.slice(-PASSKEYS_MAX)) };
         await storage.write(this.client, "passkeys", found.passkeys);
     }
@@ -210,7 +207,7 @@ export class Unlocking extends Store<LockView> {
         if (opened === masterKey && (password.salt ?? salt) === salt) return true;
         const isOwn = opened !== null || (!hasLock && !found.options.password_was_reset);
         if (!password.chosen && !isFirstIdentity && !isOwn) return false;
-        const lock = await storage.createPasswordLock(masterKey, password.digest, password.salt);
+        const lock = await createPasswordLock(masterKey, password.digest, password.salt);
         found.passwords = { master_key: found.identity, encrypted: { password: lock } };
         await storage.write(this.client, "password", found.passwords);
         return true;
@@ -225,12 +222,13 @@ export class Unlocking extends Store<LockView> {
 
     #publish({ passwords, passkeys, allowsPassword, options, identity }: Situation, isChanged: boolean): void {
         const hasLock = allowsPassword && "password" in ofIdentity(passwords, identity);
+        const wasReset = options.password_was_reset || this.#credentials.password?.chosen;
         this.set({
             known: true,
             canAddPassword: allowsPassword && options.confirms_with_password,
             password: hasLock,
             passwordChanged: isChanged,
-            wasForgotten: isChanged && typeof options.directory_unlocks !== "boolean",
+            wasForgotten: isChanged && wasReset && typeof options.directory_unlocks !== "boolean",
             passkeys: Object.keys(ofIdentity(passkeys, identity)),
             passkeyDomain: options.passkey_domain ?? null,
         });

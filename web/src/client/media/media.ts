@@ -45,10 +45,10 @@ export class Media {
     }
 
     /** The content of a file as it is on the server, possibly encrypted. */
-    async bytes(mxc: string, signal?: AbortSignal): Promise<Blob> {
+    async bytes(mxc: string, signal?: AbortSignal, options?: RequestInit): Promise<Blob> {
         return this.#fetch(
             getHttpUriForMxc(this.client.baseUrl, mxc, undefined, undefined, undefined, false, true, true),
-            signal,
+            { ...options, signal },
         );
     }
 
@@ -69,11 +69,11 @@ export class Media {
         }
     }
 
-    async #fetch(url: string, signal?: AbortSignal): Promise<Blob> {
+    async #fetch(url: string, options?: RequestInit): Promise<Blob> {
         if (!url) throw new TypeError("not an address of a file");
         const response = await networkFetch(url, {
             headers: { Authorization: `Bearer ${this.client.getAccessToken()}` },
-            signal,
+            ...options,
         });
         if (response.status === 404) throw new Failure("not-found");
         if (!response.ok) throw new TypeError(`no file: ${response.status}`);

@@ -18,6 +18,7 @@ export interface RoomFilesView {
     files: readonly RoomFile[];
     loading: boolean;
     hasOlder: boolean;
+    hasFailed?: boolean;
 }
 
 const FILES_PER_LOAD = 20;
@@ -69,7 +70,7 @@ export class RoomFiles extends Store<RoomFilesView> {
         const room = this.client.getRoom(this.roomId);
         const view = this.getSnapshot();
         if (!room || view.loading || !view.hasOlder) return;
-        this.set({ ...view, loading: true });
+        this.set({ ...view, loading: true, hasFailed: false });
         const wanted = view.files.length + FILES_PER_LOAD;
         let hasOlder = true;
         try {
@@ -86,7 +87,7 @@ export class RoomFiles extends Store<RoomFilesView> {
             }
         } catch (error) {
             logFailure("roomFiles", error);
-            // The user can try again.
+            this.set({ ...this.getSnapshot(), hasFailed: true });
         }
         this.set({ ...this.getSnapshot(), loading: false, hasOlder });
     }

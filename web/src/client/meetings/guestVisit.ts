@@ -7,6 +7,8 @@ import { ActiveCall, type EndReason } from "../calls/activeCall.ts";
 import { preloadKeyWorker } from "../calls/callKeys.ts";
 import type { LocalMedia } from "../calls/localMedia.ts";
 import { uploadDeviceKeys } from "../sdk/deviceKeyUpload.ts";
+import { cryptoOf } from "../sdk/internals.ts";
+import { withholdFromTelephones } from "../sdk/telephoneKeys.ts";
 import { toFailure, type FailureKind } from "../failures.ts";
 import { baseUrl, networkFetch } from "../network.ts";
 import { preloadCrypto } from "../preload.ts";
@@ -80,6 +82,7 @@ export class GuestVisit extends Store<VisitState> {
         sdk.setGuest(true);
         sdk.on(HttpApiEvent.SessionLoggedOut, () => this.#end({ why: this.#whyClosed() }));
         await sdk.initRustCrypto({ useIndexedDB: false });
+        withholdFromTelephones(cryptoOf(sdk));
         await uploadDeviceKeys(sdk);
         await sdk.startClient();
         return sdk;

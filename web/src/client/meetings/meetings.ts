@@ -16,6 +16,7 @@ export class Meetings {
     readonly api: MeetingsApi;
     /** Null until it is loaded. Offline, the last list remains. */
     readonly list = new WritableStore<Schemas["MeetingList"] | null>(null);
+    readonly hasFailed = new WritableStore(false);
     /** The meetings of which this user is a host, while people ask to join, by room. */
     readonly knockedOn = new WritableStore<ReadonlyMap<string, CallOrder>>(new Map());
     readonly reload = debounceOnce(() => void this.#load(), RELOAD_DELAY_MS);
@@ -52,6 +53,7 @@ export class Meetings {
 
     async #load(): Promise<void> {
         const list = await this.api.list().catch(logged("meetings", null));
+        this.hasFailed.set(!list);
         if (!list) return;
         this.#loadedAt = serverNow();
         this.list.set(list);

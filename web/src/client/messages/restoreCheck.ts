@@ -4,6 +4,7 @@ import { toFailure } from "../failures.ts";
 import { apiPath, request } from "../request.ts";
 import { serverNow } from "../serverTime.ts";
 import { lostMessages } from "./lostMessages.ts";
+import type { SessionOutbox } from "./outbox.ts";
 import { logged, logFailure } from "../../model/failureLog.ts";
 
 const STORAGE_KEY = "alphorn.lostMessages";
@@ -65,8 +66,20 @@ async function lostIn(sdk: MatrixClient, room: Room, syncedAt: number): Promise<
     return lost;
 }
 
+/** A message that the server has confirmed stays in the outbox until a sync brings it, which after a restore may never happen. */
+async function lostFromOutbox(sdk: MatrixClient, outbox: SessionOutbox): Promise<Message[]> {
+    const lost: Message[] = [];
+    for (const { roomId, eventId } of outbox.getSnapshot())
+        if (eventId && (await isLost(sdk, [roomId, eventId]))) lost.push([roomId, eventId]);
+    return lost;
+}
+
 /** `onLost` is called with a room that has lost messages. Returns a function that stops watching. */
-export function watchForRestores(sdk: MatrixClient, onLost: (roomId: string) => void): () => void {
+export function watchForRestores(
+    sdk: MatrixClient,
+    outbox: SessionOutbox,
+    onLost: (roomId: string) => void,
+): () => void {
     let known = read();
     let isChecking = false;
     // Other sites can bring messages back, so the list is checked once more at each start.
@@ -76,9 +89,11 @@ export function watchForRestores(sdk: MatrixClient, onLost: (roomId: string) => 
     const check = async (epoch: string): Promise<void> => {
         const [syncedAt, before] = [serverNow(), known?.lost ?? []];
         const [found, lost]: [Message[], Message[]] = [[], []];
-        if (known && known.epoch !== epoch)
+        if (known && known.epoch !== epoch) {
+            found.push(...(await lostFromOutbox(sdk, outbox)));
             for (const room of sdk.getRooms())
                 if (room.getMyMembership() === "join") found.push(...(await lostIn(sdk, room, known.syncedAt)));
+        }
         for (const message of before) if (isListCurrent || (await isLost(sdk, message))) lost.push(message);
         known = { epoch, syncedAt, lost: [...lost, ...found].slice(-LOST_MAX) };
         write(known);
@@ -88,7 +103,9 @@ export function watchForRestores(sdk: MatrixClient, onLost: (roomId: string) => 
     };
     const onSync = (): void => {
         const epoch = sdk.store.getSyncToken()?.split(".")[1];
-        if (!epoch || isChecking || sdk.getSyncState() !== "SYNCING") return;
+        if (!epoch || isChecking) return;
+        // The first epoch is noted even without a connection, because the restore may be under way.
+        if (known && sdk.getSyncState() !== "SYNCING") return;
         isChecking = true;
         // After a failure, the next sync tries again.
         void check(epoch)

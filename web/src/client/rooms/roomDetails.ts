@@ -142,9 +142,10 @@ export class RoomDetailsStore extends Store<RoomDetails | null> {
 }
 
 /** All members, with roles and presence. Loaded from the server on first use. */
-export class MembersStore extends Store<{ loaded: boolean; members: readonly Member[] }> {
+export class MembersStore extends Store<{ loaded: boolean; hasFailed?: boolean; members: readonly Member[] }> {
     #unsubscribe: (() => void) | null = null;
     #loaded = false;
+    #hasFailed = false;
     readonly #scheduleUpdate = debounceOnce(() => this.#update(), 200);
 
     constructor(
@@ -179,7 +180,8 @@ export class MembersStore extends Store<{ loaded: boolean; members: readonly Mem
     }
 
     async #load(): Promise<void> {
-        await this.client.getRoom(this.roomId)?.loadMembersIfNeeded().catch(logged("roomDetails", false));
+        const result = await this.client.getRoom(this.roomId)?.loadMembersIfNeeded().catch(logged("roomDetails", null));
+        this.#hasFailed = result === null;
         this.#loaded = true;
         this.#update();
     }
@@ -188,6 +190,7 @@ export class MembersStore extends Store<{ loaded: boolean; members: readonly Mem
         const room = this.client.getRoom(this.roomId);
         this.set({
             loaded: this.#loaded,
+            hasFailed: this.#hasFailed,
             members: room ? membersOf(this.client, room, ["join", "invite", "ban"]) : [],
         });
     }

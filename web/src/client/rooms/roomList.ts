@@ -14,6 +14,7 @@ import {
 } from "matrix-js-sdk";
 import { cleanName, localpart } from "../../model/names.ts";
 import { compareRooms, isSameSummary, type Preview, type RoomSummary } from "../../model/roomSummary.ts";
+import { PHONE_CALL } from "../../model/telephones.ts";
 import type { Priority } from "../../model/timeline.ts";
 import { debounceOnce, Store } from "../../model/store.ts";
 import { classLifetime, roomLifetime, serverLifetimes } from "../timeline/messageLifetime.ts";
@@ -224,6 +225,7 @@ export class RoomList extends Store<readonly RoomSummary[]> {
                 .filter((member) => member.typing && member.userId !== me && !this.client.isUserIgnored(member.userId))
                 .map((member) => cleanName(member.name, localpart(member.userId))),
             isSpace: room.isSpaceRoom(),
+            isPhoneCall: isOwnPhoneCall(room) || undefined,
             successor: successorOf(room),
             residency: residency.length > 0 ? residency : undefined,
             disappearing: roomLifetime(room) !== null && classLifetime(room) === null,
@@ -273,6 +275,12 @@ function arrivalOf(event: MatrixEvent): number {
 function hasReceiptOf(receipts: MatrixEvent, userId: string): boolean {
     const byEvent = Object.values(receipts.getContent<Record<string, Record<string, object>>>());
     return byEvent.some((byType) => Object.values(byType).some((byUser) => Object.hasOwn(byUser, userId)));
+}
+
+/** Nobody else can hide a room from this user with the mark. */
+function isOwnPhoneCall(room: Room): boolean {
+    const creation = room.currentState.getStateEvents("m.room.create", "");
+    return creation?.getContent()[PHONE_CALL] === true && creation.getSender() === room.myUserId;
 }
 
 function successorOf(room: Room): string | null {

@@ -29,6 +29,7 @@ export interface CryptoInternals extends CryptoApi {
     encryptEvent(event: MatrixEvent, room: Room): Promise<void>;
     onCryptoEvent(room: Room, event: MatrixEvent): Promise<void>;
     processSyncChanges(changes: unknown): Promise<unknown>;
+    secretStorageHasAESKey(): Promise<boolean>;
     shareRoomHistoryWithUser(roomId: string, userId: string): Promise<void>;
     /** Signs the canonical JSON of an object with the keys of this device. */
     signObject(object: object): Promise<void>;

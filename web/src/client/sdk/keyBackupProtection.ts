@@ -10,5 +10,7 @@ export function protectKeyBackups(crypto: CryptoApi): () => Promise<void> {
     const { backupManager } = internalsOf(crypto);
     const deleteAll = backupManager.deleteAllKeyBackupVersions.bind(backupManager);
     backupManager.deleteAllKeyBackupVersions = () => Promise.resolve();
+    // A new backup would fail without the recovery key at hand. The keyring updates secret storage afterwards.
+    internalsOf(crypto).secretStorageHasAESKey = () => Promise.resolve(false);
     return deleteAll;
 }

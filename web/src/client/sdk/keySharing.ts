@@ -12,6 +12,7 @@ import { recipientsToTrack, trackOnDemand, trackUsers } from "./deviceTracking.t
 import { cryptoOf, toUserIds, type RoomEncryptor } from "./internals.ts";
 import { isLargeRoom } from "./largeRooms.ts";
 import { shareKeysInParts } from "./keyInParts.ts";
+import { withholdFromTelephones } from "./telephoneKeys.ts";
 
 /** Values of `RequestType`, whose module is not part of the first load. */
 const KEYS_QUERY = 1;
@@ -47,6 +48,7 @@ export class KeySharing extends Store<Readonly<Record<string, number | undefined
         this.client.on(CryptoEvent.DevicesUpdated, (userIds) => this.#forget(userIds));
 
         const crypto = cryptoOf(this.client);
+        withholdFromTelephones(crypto);
         this.#shareInParts = shareKeysInParts(crypto);
 
         const setUp = crypto.onCryptoEvent.bind(crypto);

@@ -37,12 +37,16 @@ export class Account {
     }
 
     /** `current`: the user has entered the current password already. */
-    async changePassword(password: PasswordProof, signOutOthers: boolean, current?: PasswordProof): Promise<void> {
-        await this.reauthentication.run((auth, old) => {
+    changePassword(
+        password: PasswordProof,
+        signOutOthers: boolean,
+        current?: PasswordProof,
+    ): Promise<PasswordProof | undefined> {
+        return this.reauthentication.run((auth, old) => {
             // With a new salt, a password that the server has seen would pass for a private one.
             if (old?.credentials.password?.digest === password.credentials.password?.digest)
                 throw new Failure("same-password");
-            return this.client.setPassword(auth as never, password.sent, signOutOthers);
+            return this.client.setPassword(auth as never, password.sent, signOutOthers).then(() => old);
         }, current);
     }
 

@@ -18,12 +18,15 @@ export interface UnlockCredentials {
     passkey?: Passkey;
     /** The secret of the QR code that the person's phone has scanned. */
     pairing?: string;
+    /** From the device whose QR code this one has scanned. */
+    masterKey?: string;
 }
 
 /** The server's sign-in pages use the same names: crates/identity/signin/src/pages/script.js. */
 export const KEYRING = "io.alphorn.keyring";
 export const PASSKEY_CHANNEL = "alphorn-passkeys";
 const DETOUR_ENTRY = "alphorn-credentials";
+const PAGE_ENTRY = "alphorn-page-digest";
 
 const VAULT_ENTRY = "credentials";
 const SCREEN_ENTRY = "screen-lock";
@@ -70,6 +73,7 @@ export function startDetour(user: string, credentials: UnlockCredentials): void 
 export function endDetour(userId: string | undefined): UnlockCredentials {
     const stored = JSON.parse(sessionStorage.getItem(DETOUR_ENTRY) ?? "{}") as UnlockCredentials & { user?: string };
     sessionStorage.removeItem(DETOUR_ENTRY);
+    sessionStorage.removeItem(PAGE_ENTRY);
     const typed = stored.user?.trim().toLowerCase();
     const isSamePerson = userId === typed || userId?.startsWith(`@${typed}:`);
     return { passkey: stored.passkey, password: isSamePerson ? stored.password : undefined };

@@ -18,6 +18,7 @@ export interface Device {
     isCurrent: boolean;
     /** Null if the device has no encryption keys. */
     verified: boolean | null;
+    isUnsigned: boolean;
 }
 
 /** Null until the server has answered. */
@@ -61,6 +62,7 @@ export class Devices extends Store<readonly Device[] | null> {
                     signedInAt: times["io.alphorn.signed_in_ts"] ?? createdAt,
                     isCurrent: one.device_id === this.client.getDeviceId(),
                     verified: known ? status?.crossSigningVerified === true : null,
+                    isUnsigned: status?.signedByOwner === false,
                 };
             }),
         );

@@ -1,6 +1,6 @@
 /**
  * Turns a typed password into what is sent in its place. Every request with a password comes through here. The password
- * itself is sent only after the page has said so. Does not load the SDK.
+ * itself is sent only after a click. Does not load the SDK.
  */
 import { loadWithRetry } from "../../model/loadWithRetry.ts";
 import { WritableStore } from "../../model/store.ts";
@@ -11,8 +11,12 @@ import { newSalt, signInSecret } from "./derivation.ts";
 import { SIGN_IN_API } from "./signInOptions.ts";
 import { logged } from "../../model/failureLog.ts";
 
-/** The time to read the notice, and to object. */
-const NOTICE_MS = 2_000;
+/**
+ * Marks the passwords that this tab has sent themselves, by 18 bits of their digest. The
+ * server's pages use the same entry.
+ */
+export const SENT_ENTRY = "alphorn-sent-passwords";
+const SENT_MARK_LENGTH = 3;
 const LENGTH_MIN = 8;
 
 export type SendingReason = "directory" | "older-account";
@@ -31,10 +35,12 @@ export interface PasswordProof {
     credentials: UnlockCredentials;
 }
 
-/** A password field shows this, and sets `shownAt`. Clearing it cancels the sending. */
-export const sendingNotice = new WritableStore<{ reason: SendingReason; shownAt?: number; isWaiting?: boolean } | null>(
-    null,
-);
+/** A password field shows this. With `answer`, it asks whether the password may be sent for that name. */
+export const sendingNotice = new WritableStore<{
+    reason: SendingReason;
+    user?: string;
+    answer?(maySend: boolean): void;
+} | null>(null);
 
 export async function fetchPasswordMethod(user: string): Promise<PasswordMethod> {
     const response = await networkFetch(`${baseUrl()}${SIGN_IN_API}/password-method`, {
@@ -58,21 +64,13 @@ export async function fetchPasswordMethod(user: string): Promise<PasswordMethod>
     };
 }
 
-export function announce(reason: SendingReason | null): void {
-    if (reason !== sendingNotice.getSnapshot()?.reason) sendingNotice.set(reason && { reason });
+async function askConsent(reason: SendingReason, user?: string): Promise<void> {
+    const maySend = await new Promise<boolean>((answer) => sendingNotice.set({ reason, user, answer }));
+    sendingNotice.set(null);
+    if (!maySend) throw new Failure("given-up");
 }
 
-async function warn(reason: SendingReason): Promise<void> {
-    announce(reason);
-    const shownAt = sendingNotice.getSnapshot()?.shownAt;
-    sendingNotice.set({ reason, shownAt, isWaiting: true });
-    await new Promise((resolve) => setTimeout(resolve, shownAt ? shownAt + NOTICE_MS - performance.now() : NOTICE_MS));
-    const notice = sendingNotice.getSnapshot();
-    if (!notice?.shownAt || !notice.isWaiting) throw new Failure("given-up");
-    sendingNotice.set({ ...notice, isWaiting: false });
-}
-
-/** The caller has shown the notice for `method.reason` while the password was typed. */
+/** The caller has the consent that `method.reason` needs. */
 export async function proveAnnounced(
     password: string,
     { salt, reason }: PasswordMethod,
@@ -81,13 +79,23 @@ export async function proveAnnounced(
     const digest = await digesting;
     const credentials = { password: { digest, chosen: false, salt: salt ?? undefined } };
     if (!salt) return { sent: password, credentials };
-    return { sent: reason ? `$alphorn1-move$${salt}$${password}` : await signInSecret(digest, salt), credentials };
+
+    const marks = sessionStorage.getItem(SENT_ENTRY) ?? "";
+    const mark = digest.slice(0, SENT_MARK_LENGTH);
+    if (reason) {
+        sessionStorage.setItem(SENT_ENTRY, `${marks} ${mark}`);
+        return { sent: `$alphorn1-move$${salt}$${password}`, credentials };
+    }
+
+    // It may have gone out under a mistyped name, and then the account has to say so.
+    const secret = await signInSecret(digest, salt);
+    return { sent: marks.includes(mark) ? asSeen(secret) : secret, credentials };
 }
 
 export async function provePassword(user: string, password: string): Promise<PasswordProof> {
     const digesting = digestOf(password);
     const method = await fetchPasswordMethod(user);
-    if (method.reason) await warn(method.reason);
+    if (method.reason) await askConsent(method.reason, user);
     return proveAnnounced(password, method, digesting);
 }
 
@@ -107,12 +115,14 @@ export async function proveNewPassword(password: string, words: readonly string[
     const [{ salt, lengthMin }, isWeak] = await Promise.all([fetchPasswordMethod(""), isWeakPassword(password, words)]);
     if (isWeak || [...password].length < lengthMin) throw new Failure("weak-password");
     if (salt) return deriveNewPassword(password);
-    await warn("older-account");
+    await askConsent("older-account");
     return { sent: password, credentials: { password: { digest: await digestOf(password), chosen: true } } };
 }
 
 /** A password that an administrator passes on counts as seen. */
 export async function proveTemporaryPassword(password: string): Promise<string> {
     if (!(await fetchPasswordMethod("")).salt) return password;
-    return (await deriveNewPassword(password)).sent.replace("alphorn1", "alphorn1-seen");
+    return asSeen((await deriveNewPassword(password)).sent);
 }
+
+const asSeen = (secret: string): string => secret.replace("alphorn1", "alphorn1-seen");

@@ -21,26 +21,31 @@ interface DeviceAuthorization {
     device_code: string;
     user_code: string;
     verification_uri: string;
+    verification_uri_complete: string;
     interval: number;
 }
 
-export async function startPhoneSignIn(): Promise<PhoneSignIn> {
+export async function requestAuthorization(deviceId: string): Promise<DeviceAuthorization> {
     await ensureFreeSpace();
-    const response = await postForm("device", { scope: scopeOf(newDeviceId()) });
+    const response = await postForm("device", { scope: scopeOf(deviceId) });
     if (!response.ok) throw new Failure(response.status === 429 ? "too-many" : "offline");
-    const request = (await response.json()) as DeviceAuthorization;
+    return (await response.json()) as DeviceAuthorization;
+}
+
+export async function startPhoneSignIn(): Promise<PhoneSignIn> {
+    const request = await requestAuthorization(newDeviceId());
     const pairing = toBase64Url(randomBytes(32));
     return {
         code: request.user_code,
         url: pairingUrl(new URL(request.verification_uri).origin, { code: request.user_code, secret: pairing }),
         async finish(deviceName, isShared, signal) {
-            const granted = await poll(request, deviceName, signal);
+            const granted = await pollForTokens(request, deviceName, signal);
             return granted && storeSession({ ...granted, shared: isShared() }, { pairing });
         },
     };
 }
 
-async function poll(
+export async function pollForTokens(
     request: DeviceAuthorization,
     deviceName: string,
     signal: AbortSignal,

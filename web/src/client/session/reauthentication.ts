@@ -4,7 +4,7 @@
  */
 import { Store } from "../../model/store.ts";
 import { Failure, toFailure } from "../failures.ts";
-import { announce, fetchPasswordMethod, proveAnnounced, type PasswordProof } from "./passwordProof.ts";
+import { fetchPasswordMethod, proveAnnounced, sendingNotice, type PasswordProof } from "./passwordProof.ts";
 import { pageUrl, type SignInOptions } from "./signInOptions.ts";
 
 const POLL_MS = 1_500;
@@ -107,7 +107,7 @@ export class Reauthentication extends Store<PasswordRequest | null> {
 
     async #askPassword(wasWrong: boolean): Promise<PasswordProof> {
         const method = await this.fetchMethod(this.userId);
-        announce(method.reason);
+        sendingNotice.set(method.reason && { reason: method.reason });
         return proveAnnounced(await this.#prompt(wasWrong), method);
     }
 

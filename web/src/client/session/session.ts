@@ -1,5 +1,5 @@
 /** Signing in, and the stored session. Does not load the SDK, so that the sign-in page stays small. */
-import { provePassword } from "./passwordProof.ts";
+import { provePassword, SENT_ENTRY } from "./passwordProof.ts";
 import { parseNewHome } from "../../model/moves.ts";
 import { Failure, failureOf, toFailure, MovedFailure } from "../failures.ts";
 import { baseUrl, networkFetch } from "../network.ts";
@@ -127,7 +127,14 @@ export async function signIn({ user, password, shared, deviceName, previousSessi
     if (status === 200) return saveSession(answer, { shared, credentials, again: previousSession });
     const home = parseNewHome(answer);
     if (home) throw new MovedFailure(home);
-    await followPolicy(answer, { shared, deviceName, deviceId, user, credentials });
+    // The person may have typed an e-mail address.
+    await followPolicy(answer, {
+        shared,
+        deviceName,
+        deviceId,
+        user: String(answer["io.alphorn.user_id"] ?? user),
+        credentials,
+    });
     const failure = failureOf(answer.errcode, answer.retry_after_ms);
     throw failure.kind === "forbidden" ? new Failure("wrong-password") : failure;
 }
@@ -171,6 +178,8 @@ export async function storeSession(
     credentials: UnlockCredentials,
     again?: Session,
 ): Promise<Session> {
+    // The marks would help to guess a password.
+    sessionStorage.removeItem(SENT_ENTRY);
     const same = again?.userId === userId && again.deviceId === deviceId;
     const storageKey = same ? again.storageKey : [...crypto.getRandomValues(new Uint8Array(32))];
     if (!same && (shared || (await windowKey()))) await resetVault(shared);

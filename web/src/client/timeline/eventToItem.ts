@@ -4,6 +4,7 @@ import { CALL_NOTIFICATION } from "../../model/callDuration.ts";
 import { HISTORY_SHARED } from "../../model/keyRepair.ts";
 import { parseLinkPreviews, type LinkPreview } from "../../model/linkPreview.ts";
 import { cleanName, isGuest, localpart } from "../../model/names.ts";
+import { isTelephone } from "../../model/telephones.ts";
 import { RESIDENCY } from "../../model/sites.ts";
 import type {
     FileInfo,
@@ -38,7 +39,7 @@ export function personOf(room: Room, userId: string): Person {
 function guestName(room: Room, { userId, rawDisplayName: name }: RoomMember): string {
     const isPresent = (id: string): boolean => !["leave", "ban"].includes(room.getMember(id)?.membership ?? "leave");
     const hasNamesake = room.currentState.getUserIdsWithDisplayName(name).some((id) => id !== userId && isPresent(id));
-    return hasNamesake ? `${name} #${userId.slice("@_guest_".length).slice(0, 3)}` : name;
+    return hasNamesake ? `${name} #${userId.replace(/^@_guest_(phone_)?/, "").slice(0, 3)}` : name;
 }
 
 /** Returns null for events that have no line of their own. Unknown content becomes an item that says so. */
@@ -60,6 +61,9 @@ function toItem(client: MatrixClient, room: Room, event: MatrixEvent): TimelineI
     const type = event.getType();
     if (event.isState()) return stateEventItem(room, event, sender, eventId);
     if (type === CALL_NOTIFICATION) return lineOf(room, event, sender, eventId, { kind: "called" });
+    // A phone cannot encrypt its notice. The client shows its own text, so that no warning is needed.
+    if (type === "m.room.message" && isTelephone(sender))
+        return lineOf(room, event, sender, eventId, { kind: "phoned" });
     if (type === HISTORY_SHARED && typeof event.getContent().user_id === "string")
         return lineOf(room, event, sender, eventId, {
             kind: "shared",

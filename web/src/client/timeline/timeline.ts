@@ -20,6 +20,9 @@ import { isReaction } from "./latestEvents.ts";
 export interface TimelineView {
     items: readonly TimelineItem[];
     hasOlder: boolean;
+    /** Unlike `!hasOlder`, this is false while nothing is loaded. */
+    hasBeginning?: boolean;
+    hasFailed?: boolean;
     /** The list ends before the newest message, because the user jumped to an older one. */
     hasNewer: boolean;
     loading: boolean;
@@ -224,6 +227,7 @@ export class Timeline extends Store<TimelineView> {
             const before = this.getSnapshot().items.length;
             for (let page = 0; page < 4 && more(); page++) {
                 await load();
+                this.#retryAt = 0;
                 this.#update();
                 if (this.getSnapshot().items.length > before) break;
             }
@@ -315,6 +319,8 @@ export class Timeline extends Store<TimelineView> {
         this.set({
             items,
             hasOlder: this.#source.hasOlder,
+            hasBeginning: !this.#source.hasOlder && events.length > 0,
+            hasFailed: this.#retryAt > 0,
             hasNewer: this.#source.hasNewer,
             loading: this.#loading,
             readUpTo: this.#readUpTo,

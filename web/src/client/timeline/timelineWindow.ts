@@ -9,7 +9,8 @@ import { isLargeRoom } from "../sdk/largeRooms.ts";
 /** Consecutive events without gaps. The tokens continue at both ends. */
 interface Page {
     events: MatrixEvent[];
-    older: string | null;
+    /** Null at the beginning of the room, and undefined if the server has to be asked for it. */
+    older: string | null | undefined;
     newer: string | null;
 }
 
@@ -51,8 +52,12 @@ export class RoomWindow implements TimelineSource {
         if (page) return page.older !== null;
         const live = this.#live();
         if (!live || live.getPaginationToken(Direction.Backward) !== null) return live !== undefined;
-        // A stored timeline may have no token at its beginning.
-        const first = firstOf(live.getEvents());
+        return this.#continuesBefore(live.getEvents());
+    }
+
+    /** A stored timeline may have no token at its beginning. */
+    #continuesBefore(events: readonly MatrixEvent[]): boolean {
+        const first = firstOf(events);
         return first !== undefined && first.getType() !== "m.room.create" && first.getId() !== this.#firstEventId;
     }
 
@@ -78,8 +83,9 @@ export class RoomWindow implements TimelineSource {
     async loadOlder(): Promise<void> {
         const first = this.#pages[0];
         const live = this.#live();
+        if (first && first.older === undefined) first.older = await this.#tokenBefore(firstOf(first.events)!);
         const token = first ? first.older : await this.#liveToken();
-        if (token === null) return;
+        if (!token) return;
         const answer = await this.#fetchPage(token, Direction.Backward);
         // The live timeline may have been reset in the meantime: then these events do not continue it.
         if (this.#pages[0] !== first || (!first && this.#live() !== live)) return;
@@ -143,7 +149,9 @@ export class RoomWindow implements TimelineSource {
             return;
         }
         const known = new Set(this.#pages.flatMap((page) => page.events));
-        this.#pages.push({ events: before.filter((event) => !known.has(event)), older: back, newer: forward });
+        const events = before.filter((event) => !known.has(event));
+        const older = back ?? (this.#continuesBefore(events) ? undefined : null);
+        this.#pages.push({ events, older, newer: forward });
         this.#reachesLive = false;
     }
 
@@ -176,11 +184,16 @@ export class RoomWindow implements TimelineSource {
         const known = live?.getPaginationToken(Direction.Backward) ?? null;
         const first = live && firstOf(live.getEvents());
         if (known !== null || !live || !first || !this.hasOlder) return known;
-        const path = `/rooms/${encodeURIComponent(this.roomId)}/context/${encodeURIComponent(first.getId()!)}`;
-        const { start } = await this.client.http.authedRequest<{ start?: string }>(Method.Get, path, { limit: "0" });
+        const start = await this.#tokenBefore(first);
         if (this.#live() !== live) return null;
-        this.#firstEventId = first.getId()!;
-        live.setPaginationToken(start ?? null, Direction.Backward);
+        if (start === null) this.#firstEventId = first.getId()!;
+        live.setPaginationToken(start, Direction.Backward);
+        return start;
+    }
+
+    async #tokenBefore(event: MatrixEvent): Promise<string | null> {
+        const path = `/rooms/${encodeURIComponent(this.roomId)}/context/${encodeURIComponent(event.getId()!)}`;
+        const { start } = await this.client.http.authedRequest<{ start?: string }>(Method.Get, path, { limit: "0" });
         return start ?? null;
     }
 

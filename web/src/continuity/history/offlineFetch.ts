@@ -42,7 +42,8 @@ export function offlineFetch(parts: OfflineDependencies, next: Fetch): Fetch {
         if (method === "GET" && /^\/_matrix\/client\/v3\/sync\?/.test(path)) return syncRequest(parts, next, asked);
         const room = /^\/_matrix\/client\/v3\/rooms\/([^/]+)\/messages\?/.exec(path)?.[1];
         if (method === "GET" && room) return messagesRequest(parts, next, asked, decodeURIComponent(room));
-        if (parts.files && isFileRequest(method, path)) return fileRequest(parts, parts.files, next, asked);
+        if (parts.files && init.cache !== "no-store" && isFileRequest(method, path))
+            return fileRequest(parts, parts.files, next, asked);
         const key = parts.responses.keyOf(method, path, init.body);
         return key === null ? next(input, init) : cachedRequest(parts, next, asked, key);
     };

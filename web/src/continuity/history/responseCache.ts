@@ -15,8 +15,6 @@ const CACHEABLE: readonly { method: string; path: RegExp }[] = [
     { method: "GET", path: /^\/_matrix\/client\/v3\/rooms\/[^/]+\/members$/ },
     { method: "GET", path: /^\/_matrix\/client\/v3\/profile\/[^/]+$/ },
     { method: "GET", path: /^\/_matrix\/client\/v1\/rooms\/[^/]+\/hierarchy$/ },
-    // The phone numbers of colleagues are needed when no node answers.
-    { method: "GET", path: /^\/_alphorn\/v1\/people$/ },
 ];
 
 export class ResponseCache {

@@ -3,7 +3,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
     [
         "../*.de.json",
         "!../admin*.de.json",
-        "!../{governance,exporting,jump,help}.de.json",
+        "!../{governance,exporting,jump,help,search,explore}.de.json",
         "!../content*.de.json",
         "!../{hooks,messages}.de.json",
         "!../{drills,records,review}.de.json",
@@ -11,8 +11,8 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../{move,pictures,recovery,security,settings,notifications}.de.json",
         "!../{alerts,approvals,audit,onCall,ringing,rosters,sources}.de.json",
         "!../{setup,trust}.de.json",
-        "!../{calls,meetings}.de.json",
-        "!../{deadlines,evidence,incidents}.de.json",
+        "!../{calls,callOthers,meetings,telephones}.de.json",
+        "!../{deadlines,evidence,folder,incidents}.de.json",
     ],
     { eager: true, import: "default" },
 );

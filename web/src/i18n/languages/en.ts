@@ -3,7 +3,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
     [
         "../*.en.json",
         "!../admin*.en.json",
-        "!../{governance,exporting,jump,help}.en.json",
+        "!../{governance,exporting,jump,help,search,explore}.en.json",
         "!../content*.en.json",
         "!../{hooks,messages}.en.json",
         "!../{drills,records,review}.en.json",
@@ -11,8 +11,8 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../{move,pictures,recovery,security,settings,notifications}.en.json",
         "!../{alerts,approvals,audit,onCall,ringing,rosters,sources}.en.json",
         "!../{setup,trust}.en.json",
-        "!../{calls,meetings}.en.json",
-        "!../{deadlines,evidence,incidents}.en.json",
+        "!../{calls,callOthers,meetings,telephones}.en.json",
+        "!../{deadlines,evidence,folder,incidents}.en.json",
     ],
     { eager: true, import: "default" },
 );

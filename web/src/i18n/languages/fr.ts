@@ -3,7 +3,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
     [
         "../*.fr.json",
         "!../admin*.fr.json",
-        "!../{governance,exporting,jump,help}.fr.json",
+        "!../{governance,exporting,jump,help,search,explore}.fr.json",
         "!../content*.fr.json",
         "!../{hooks,messages}.fr.json",
         "!../{drills,records,review}.fr.json",
@@ -11,8 +11,8 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../{move,pictures,recovery,security,settings,notifications}.fr.json",
         "!../{alerts,approvals,audit,onCall,ringing,rosters,sources}.fr.json",
         "!../{setup,trust}.fr.json",
-        "!../{calls,meetings}.fr.json",
-        "!../{deadlines,evidence,incidents}.fr.json",
+        "!../{calls,callOthers,meetings,telephones}.fr.json",
+        "!../{deadlines,evidence,folder,incidents}.fr.json",
     ],
     { eager: true, import: "default" },
 );

@@ -3,7 +3,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
     [
         "../*.it.json",
         "!../admin*.it.json",
-        "!../{governance,exporting,jump,help}.it.json",
+        "!../{governance,exporting,jump,help,search,explore}.it.json",
         "!../content*.it.json",
         "!../{hooks,messages}.it.json",
         "!../{drills,records,review}.it.json",
@@ -11,8 +11,8 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../{move,pictures,recovery,security,settings,notifications}.it.json",
         "!../{alerts,approvals,audit,onCall,ringing,rosters,sources}.it.json",
         "!../{setup,trust}.it.json",
-        "!../{calls,meetings}.it.json",
-        "!../{deadlines,evidence,incidents}.it.json",
+        "!../{calls,callOthers,meetings,telephones}.it.json",
+        "!../{deadlines,evidence,folder,incidents}.it.json",
     ],
     { eager: true, import: "default" },
 );

@@ -20,6 +20,7 @@ export interface StoredSettings {
     /** Both are missing on nodes of an older version. */
     unlock_with_password?: boolean;
     plain_passwords?: boolean;
+    signed_devices_only?: boolean;
     shared_lock_minutes?: number;
 }
 
@@ -39,6 +40,7 @@ export interface SettingsForm {
     guests: boolean;
     passwordUnlocks: boolean;
     plainPasswords: boolean;
+    signedOnly: boolean;
     lockMinutes: string;
 }
 
@@ -67,6 +69,7 @@ export function toSettingsForm(stored: StoredSettings): SettingsForm {
         previews: stored.link_previews === true,
         guests: stored.meeting_guests !== false,
         plainPasswords: stored.plain_passwords !== false,
+        signedOnly: stored.signed_devices_only === true,
         passwordUnlocks: stored.unlock_with_password !== false,
         lockMinutes: String(stored.shared_lock_minutes ?? ""),
     };
@@ -114,6 +117,7 @@ export function settingsChange(stored: StoredSettings, form: SettingsForm): Sett
     if (form.previews !== before.previews) change.link_previews = form.previews;
     if (form.guests !== before.guests) change.meeting_guests = form.guests;
     if (form.plainPasswords !== before.plainPasswords) change.plain_passwords = form.plainPasswords;
+    if (form.signedOnly !== before.signedOnly) change.signed_devices_only = form.signedOnly;
     if (form.passwordUnlocks !== before.passwordUnlocks) change.unlock_with_password = form.passwordUnlocks;
     const minutes = form.lockMinutes.trim();
     if (minutes !== before.lockMinutes) change.shared_lock_minutes = minutes === "" ? null : Number(minutes);

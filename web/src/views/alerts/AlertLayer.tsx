@@ -10,7 +10,6 @@ import { needsAnswer } from "../../client/alerts/inbox.ts";
 import { Button } from "../../design/Button.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
-import { ErrorText } from "../ErrorLine.tsx";
 import { soundBlocked } from "../notifications/speaker.ts";
 import { router } from "../router.ts";
 import { useTranslation } from "../useTranslation.ts";
@@ -18,12 +17,19 @@ import { AlertHead, SentBy } from "./AlertCard.tsx";
 import { alertBadge } from "../state/alertBadge.ts";
 import { useMayTakeOver } from "./ownAlerts.ts";
 import { startSiren } from "./siren.ts";
-import { useInboxStore, useInbox, useAlertAction, useSeen } from "../data/useAlerts.ts";
+import { useInboxStore, useInbox, useQueue, useSeen } from "../data/useAlerts.ts";
 import { usePollingInOutage } from "./useOutage.ts";
 import { needsHelp, roundOf, type News } from "../../client/alerts/news.ts";
 import { Recording } from "./ListenButton.tsx";
 import { NewsCard } from "./NewsCard.tsx";
 import { useProfileLanguage } from "../data/useProfileLanguage.ts";
+import { waitingAnswer } from "../../client/alerts/actionQueue.ts";
+import { serverNow } from "../../client/serverTime.ts";
+import { HelpStatus } from "./HelpStatus.tsx";
+import { StaleNote } from "./offline/AsOf.tsx";
+import { EmergencyCall } from "./offline/EmergencyCall.tsx";
+import { Undelivered, useUndelivered } from "./offline/Undelivered.tsx";
+import { useAnswerButton, useStaleSince } from "./offline/useAnswer.ts";
 import "./alertCard.css";
 
 /** A click or key that was meant for the page below must not answer. */
@@ -59,15 +65,25 @@ export default function AlertLayer() {
     const [silenced, setSilenced] = useState<readonly string[]>([]);
     const news = useNews();
     const mayTakeOver = useMayTakeOver(waiting);
-    const due = waiting.filter((entry) => !postponed.includes(roundOf(entry)));
+    const store = useInboxStore();
+    const actions = useStore(useQueue());
+    const isAnswered = ({ alert }: InboxEntry): boolean => !!waitingAnswer(actions, alert.id);
+    const hasExpired = ({ alert }: InboxEntry): boolean => store.isRestored && alert.expires_at < serverNow();
+    // An answer that waits must not hide the next alert.
+    const byAnswer = (one: InboxEntry, other: InboxEntry): number =>
+        Number(isAnswered(one)) - Number(isAnswered(other));
+    const due = waiting.filter((entry) => !postponed.includes(roundOf(entry)) && !hasExpired(entry)).sort(byAnswer);
     const critical = due
         .filter((entry) => entry.alert.severity === "critical" && mayTakeOver(entry))
-        .sort((one, other) => Number(one.alert.drill) - Number(other.alert.drill));
-    const audible = critical.find((entry) => !entry.alert.silent && !silenced.includes(roundOf(entry)));
+        .sort((one, other) => byAnswer(one, other) || Number(one.alert.drill) - Number(other.alert.drill));
+    // A stored alert has sounded before, and may be over.
+    const audible = critical.find(
+        (entry) => !store.isRestored && !isAnswered(entry) && !entry.alert.silent && !silenced.includes(roundOf(entry)),
+    );
     const drill = audible?.alert.drill;
     useEffect(() => (drill === undefined ? undefined : startSiren(drill)), [drill]);
     useEffect(() => alertBadge.set(waiting.length), [waiting.length]);
-    const [store, isBlocked] = [useInboxStore(), useStore(soundBlocked)];
+    const isBlocked = useStore(soundBlocked);
     useEffect(() => {
         for (const { alert } of waiting)
             if (alert.severity !== "information" && !alert.silent) store.reportSound(alert.id, isBlocked);
@@ -76,8 +92,9 @@ export default function AlertLayer() {
     if (!first) {
         const cards = due.filter((entry) => entry.alert.severity !== "information");
         const urgent = cards.find(mayTakeOver) ?? cards[0];
-        const isNewsFirst =
-            news && (!urgent || needsHelp(news.entry) || (urgent.alert.drill && !news.entry.alert.drill));
+        const isHelpFirst =
+            news && urgent && needsHelp(news.entry) && (urgent.alert.severity !== "critical" || isAnswered(urgent));
+        const isNewsFirst = news && (!urgent || isHelpFirst || (urgent.alert.drill && !news.entry.alert.drill));
         if (isNewsFirst) return <NewsCard key={news.entry.alert.id} {...news} />;
         // The pages of alerts lead to the inbox, and must stay free for those who send and manage.
         if (!urgent || route.page === "alerts") return null;
@@ -103,21 +120,24 @@ interface Props {
     onPostpone: () => void;
 }
 
-function useArmed(): boolean {
-    const [armed, setArmed] = useState(false);
+/** A warning moves the buttons, so a second tap on "I need help" could hit another answer. */
+function useArmed({ alert }: InboxEntry): boolean {
+    const warnings = useUndelivered(alert.id).length;
+    const [armedWith, setArmedWith] = useState<number | null>(null);
     useEffect(() => {
-        const timer = setTimeout(() => setArmed(true), ARMING_MS);
+        const timer = setTimeout(() => setArmedWith(warnings), ARMING_MS);
         return () => clearTimeout(timer);
-    }, []);
-    return armed;
+    }, [warnings]);
+    return armedWith === warnings;
 }
 
 /** It does not take the focus, so that people can finish what they are typing. */
 function UrgentAlert({ entry, onPostpone }: Pick<Props, "entry" | "onPostpone">) {
     const t = useTranslation();
-    const inbox = useInboxStore();
-    const action = useAlertAction();
-    const armed = useArmed();
+    const answerButton = useAnswerButton(entry.alert);
+    const isUndelivered = useUndelivered(entry.alert.id).length > 0;
+    const staleSince = useStaleSince();
+    const armed = useArmed(entry);
     const { alert } = entry;
     useSeen(entry);
     return (
@@ -128,19 +148,20 @@ function UrgentAlert({ entry, onPostpone }: Pick<Props, "entry" | "onPostpone">)
                 </AlertHead>
             </div>
             <div className="al-answers">
+                <Undelivered subject={alert.id} />
+                <HelpStatus entry={entry} />
                 <Recording alert={alert} />
                 {alert.answers.map((answer, index) => (
-                    <Button
-                        key={answer}
-                        disabled={!armed || action.busy}
-                        onClick={() => action.run(() => inbox.answer(alert.id, index + 1))}
-                    >
+                    <Button key={answer} disabled={!armed} {...answerButton(index + 1)}>
                         {answer}
                     </Button>
                 ))}
-                {action.error && <ErrorText text={`${t("alerts.answerFailed")} ${action.error}`} />}
+                {staleSince !== null && <StaleNote time={staleSince} />}
+                {(isUndelivered || staleSince !== null) && (
+                    <Button onClick={() => router.go({ page: "alerts", section: "folder" })}>{t("link.folder")}</Button>
+                )}
                 <Button variant="plain" onClick={onPostpone}>
-                    {t("alerts.later")}
+                    {t(isUndelivered ? "shell.close" : "alerts.later")}
                 </Button>
             </div>
         </section>
@@ -151,18 +172,29 @@ function FullScreenAlert({ entry, count, onSilence, onPostpone }: Props) {
     const t = useTranslation();
     const inbox = useInboxStore();
     const { session } = useClient();
-    const action = useAlertAction();
+    const answerButton = useAnswerButton(entry.alert);
+    const isUndelivered = useUndelivered(entry.alert.id).length > 0;
+    const staleSince = useStaleSince();
     const isBlocked = useStore(soundBlocked);
     const dialog = useRef<HTMLDialogElement>(null);
-    const armed = useArmed();
+    const armed = useArmed(entry);
     const { alert } = entry;
     useSeen(entry);
     useEffect(() => {
         dialog.current?.showModal();
         dialog.current?.querySelector("h2")?.focus();
     }, []);
+    // The warning appears above the answers, which can be outside a small screen.
+    useEffect(() => {
+        if (isUndelivered) dialog.current?.querySelector(".al-undelivered")?.scrollIntoView({ block: "center" });
+    }, [isUndelivered]);
+    const openFolder = (): void => {
+        onPostpone();
+        router.go({ page: "alerts", section: "folder" });
+    };
+    const isCutOff = isUndelivered || staleSince !== null;
     // The alert must not lock out those who have to manage it, or those whose answer does not get through.
-    const canPostpone = action.error || inbox.getSnapshot()?.roles.officer || alert.sender.user_id === session.userId;
+    const canPostpone = isCutOff || inbox.getSnapshot()?.roles.officer || alert.sender.user_id === session.userId;
     return (
         <dialog
             ref={dialog}
@@ -180,23 +212,31 @@ function FullScreenAlert({ entry, count, onSilence, onPostpone }: Props) {
                 {count > 1 && <p className="b">{t("alerts.firstOf", { total: count })}</p>}
             </AlertHead>
             <div className="al-answers">
+                <Undelivered subject={alert.id} />
+                <HelpStatus entry={entry} />
                 <Recording alert={alert} onPlay={onSilence} />
                 {alert.answers.map((answer, index) => (
                     <Button
                         key={answer}
-                        variant={index === 0 ? "primary" : "default"}
+                        variant={index === 0 && !isUndelivered ? "primary" : "default"}
                         size="big"
                         data-digit={index + 1}
-                        disabled={!armed || action.busy}
-                        onClick={() => action.run(() => inbox.answer(alert.id, index + 1))}
+                        disabled={!armed}
+                        {...answerButton(index + 1)}
                     >
                         <kbd>{index + 1}</kbd>
                         {answer}
                     </Button>
                 ))}
-                {action.error && <ErrorText text={`${t("alerts.answerFailed")} ${action.error}`} />}
-                <div className="row wrap">
-                    {(onSilence || !alert.silent) && (
+                {staleSince !== null && !isUndelivered && (
+                    <>
+                        <StaleNote time={staleSince} />
+                        <EmergencyCall />
+                    </>
+                )}
+                <div className={isCutOff ? "row wrap al-exits" : "row wrap"}>
+                    {isCutOff && <Button onClick={openFolder}>{t("link.folder")}</Button>}
+                    {(onSilence || !(alert.silent || isCutOff)) && (
                         <Button variant="plain" disabled={!onSilence} onClick={onSilence}>
                             <VolumeX className="i" aria-hidden="true" />
                             {t("alerts.silence")}
@@ -204,7 +244,7 @@ function FullScreenAlert({ entry, count, onSilence, onPostpone }: Props) {
                     )}
                     {canPostpone && (
                         <Button variant="plain" className="end" onClick={onPostpone}>
-                            {t("alerts.later")}
+                            {t(isUndelivered ? "shell.close" : "alerts.later")}
                         </Button>
                     )}
                 </div>
@@ -219,7 +259,7 @@ let lastCharacterAt = 0;
 function chooseByDigit(event: KeyboardEvent<HTMLElement>): void {
     event.stopPropagation();
     if (event.key === "Escape") event.preventDefault();
-    if (event.key.length > 1 || event.ctrlKey || event.metaKey) return;
+    if (event.key.length > 1 || event.ctrlKey || event.metaKey || event.target instanceof HTMLInputElement) return;
     const selects = /[1-9]/.test(event.key) && event.timeStamp - lastCharacterAt > ARMING_MS;
     lastCharacterAt = event.timeStamp;
     event.preventDefault();

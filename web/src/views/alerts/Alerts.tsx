@@ -19,6 +19,9 @@ import { ContactPage } from "./setup/ContactPage.tsx";
 import { RolesPage } from "./setup/RolesPage.tsx";
 import { TemplatesPage } from "./setup/TemplatesPage.tsx";
 import { useInboxStore } from "../data/useAlerts.ts";
+import { Link } from "../Link.tsx";
+import { FolderPage } from "./folder/FolderPage.tsx";
+import { PublishPage } from "./folder/PublishPage.tsx";
 import "./alertCard.css";
 import "./alerts.css";
 
@@ -41,18 +44,28 @@ export default function Alerts({ section, item }: { section?: string; item?: str
     const store = useInboxStore();
     const inbox = useStore(store);
     useEffect(() => void store.refresh(), [store]);
-    if (!inbox)
+    if (!inbox && section !== "folder")
         return (
             <div className="page late">
-                <EmptyState title={t("alerts.waitingForServer")} />
+                <EmptyState
+                    title={t("alerts.waitingForServer")}
+                    action={
+                        <Link to={{ page: "alerts", section: "folder" }} className="btn">
+                            {t("link.folder")}
+                        </Link>
+                    }
+                />
             </div>
         );
     if (section === "wall") return <Wall id={item} />;
     return (
         <div className="al">
-            {(!phone || !section) && (
-                <AlertsNav inbox={inbox} section={section ?? (phone ? "" : "inbox")} item={item} />
-            )}
+            {(!phone || !section) &&
+                (inbox ? (
+                    <AlertsNav inbox={inbox} section={section ?? (phone ? "" : "inbox")} item={item} />
+                ) : (
+                    <div className="side" />
+                ))}
             {(!phone || section) && (
                 <Suspense>
                     <Section key={`${section} ${item}`} section={section} item={item} />
@@ -77,6 +90,10 @@ function Section({ section, item }: { section?: string; item?: string }) {
             return <ComposePage id={item} />;
         case "board":
             return <BoardPage id={item ?? ""} />;
+        case "folder":
+            return <FolderPage id={item} />;
+        case "publish":
+            return <PublishPage />;
         case "history":
             return <HistoryPage />;
         case "templates":

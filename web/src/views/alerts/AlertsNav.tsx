@@ -6,6 +6,7 @@ import {
     ClipboardList,
     CloudLightning,
     FileText,
+    FolderOpen,
     Laptop,
     MapPin,
     Megaphone,
@@ -29,6 +30,7 @@ import { useTranslation } from "../useTranslation.ts";
 import { AlertLink } from "./AlertLink.tsx";
 import { useServerData } from "../data/useServerData.ts";
 import { alertsApiOf } from "../data/useAlerts.ts";
+import { ErrorLine } from "../ErrorLine.tsx";
 
 const REFRESH_MS = 3_000;
 
@@ -61,6 +63,7 @@ export function AlertsNav({ inbox, section, item }: { inbox: Schemas["Inbox"]; s
             {hasBoards && <OpenAlerts current={item} />}
             <div className="nav">
                 {link("inbox", "alerts.inbox", BellRing, waiting)}
+                {link("folder", "link.folder", FolderOpen)}
                 {link("incidents", "alerts.incidents", ClipboardList)}
                 {inbox.can_see_setup && link("warnings", "alerts.warnings", CloudLightning)}
                 {link("oncall", "alerts.onCall", CalendarClock)}
@@ -88,6 +91,12 @@ function useHasDrillPlan(shouldAsk: boolean): boolean {
 }
 
 function OpenAlerts({ current }: { current?: string }) {
-    const { value } = useServerData(alertsApiOf, "open", (api) => api.list(false), REFRESH_MS);
+    const { value, failure } = useServerData(alertsApiOf, "open", (api) => api.list(false), REFRESH_MS);
+    if (!value && failure)
+        return (
+            <div className="nav">
+                <ErrorLine error="alerts.openNotLoaded" />
+            </div>
+        );
     return value?.alerts.map((alert) => <AlertLink key={alert.id} alert={alert} current={alert.id === current} />);
 }

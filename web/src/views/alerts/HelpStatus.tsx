@@ -1,27 +1,35 @@
-/** After a call for help has gone out: who has taken over, and the question where the person is. */
+/** After a call for help: who has taken over, and the question where the person is. */
 import { useState } from "react";
 import { NOTE_CHARS_MAX, type InboxEntry } from "../../client/alerts/api.ts";
-import { needsHelp } from "../../client/alerts/news.ts";
+import { NEED_HELP, needsHelp } from "../../client/alerts/news.ts";
 import { Button } from "../../design/Button.tsx";
 import { Field } from "../../design/Field.tsx";
 import { Name } from "../../design/Name.tsx";
-import { ErrorText } from "../ErrorLine.tsx";
 import { Trans } from "../Trans.tsx";
-import { useAlertAction, useInboxStore } from "../data/useAlerts.ts";
+import { useInboxStore, useQueue } from "../data/useAlerts.ts";
 import { useTranslation } from "../useTranslation.ts";
+import { waitingAnswer } from "../../client/alerts/actionQueue.ts";
+import { useUndelivered } from "./offline/Undelivered.tsx";
 
 export function HelpStatus({ entry }: { entry: InboxEntry }) {
     const t = useTranslation();
-    const inbox = useInboxStore();
-    const action = useAlertAction();
-    const [text, setText] = useState("");
     const { alert, helper, location } = entry;
-    if (!needsHelp(entry)) return null;
+    const { locationDrafts } = useInboxStore();
+    const queue = useQueue();
+    const [text, setText] = useState(locationDrafts.get(alert.id) ?? "");
 
-    const send = async (): Promise<void> => {
-        await inbox.api.setLocation(alert.id, text);
-        await inbox.refresh();
-        setText("");
+    const waiting = waitingAnswer(useUndelivered(alert.id), alert.id);
+    const isAsking = waiting ? alert.check_in && waiting.choice === NEED_HELP : needsHelp(entry);
+    if (!isAsking) return null;
+
+    const type = (typed: string): void => {
+        locationDrafts.set(alert.id, typed);
+        setText(typed);
+    };
+
+    const send = (): void => {
+        if (text.trim()) void queue.add({ kind: "location", subject: alert.id, title: alert.title, text: text.trim() });
+        type("");
     };
 
     return (
@@ -29,19 +37,21 @@ export function HelpStatus({ entry }: { entry: InboxEntry }) {
             className="al-help"
             onSubmit={(event) => {
                 event.preventDefault();
-                action.run(send);
+                send();
             }}
         >
-            <div role="status" className={helper ? "al-note ok" : "al-note urgent"}>
-                <p className="b">
-                    {helper ? (
-                        <Trans of="alerts.helpTakenOver" name={<Name of={helper.name} />} />
-                    ) : (
-                        t("alerts.helpWaiting")
-                    )}
-                </p>
-                {location && <p>{t("alerts.locationSent", { location })}</p>}
-            </div>
+            {needsHelp(entry) && (
+                <div role="status" className={helper ? "al-note ok" : "al-note urgent"}>
+                    <p className="b">
+                        {helper ? (
+                            <Trans of="alerts.helpTakenOver" name={<Name of={helper.name} />} />
+                        ) : (
+                            t("alerts.helpWaiting")
+                        )}
+                    </p>
+                    {location && <p>{t("alerts.locationSent", { location })}</p>}
+                </div>
+            )}
             <Field
                 label={t("alerts.whereAreYou")}
                 hint={t("alerts.whereHint")}
@@ -49,10 +59,9 @@ export function HelpStatus({ entry }: { entry: InboxEntry }) {
                 autoComplete="off"
                 maxLength={NOTE_CHARS_MAX}
                 value={text}
-                onChange={(event) => setText(event.target.value)}
+                onChange={(event) => type(event.target.value)}
             />
-            {action.error && <ErrorText text={action.error} />}
-            <Button type="submit" variant={location ? "default" : "primary"} disabled={action.busy}>
+            <Button type="submit" variant={location ? "default" : "primary"}>
                 {t("alerts.sendLocation")}
             </Button>
         </form>

@@ -2,18 +2,20 @@
 import type { InboxEntry } from "../../client/alerts/api.ts";
 import { Button } from "../../design/Button.tsx";
 import { EmptyState } from "../../design/Empty.tsx";
-import { ErrorText } from "../ErrorLine.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { enterMeeting } from "../meetings/meetingView.ts";
 import { AlertHead, SentBy, AlertState } from "./AlertCard.tsx";
 import { Page } from "../parts/Page.tsx";
 import { SignalsButton } from "./integrations/SignalsButton.tsx";
-import { useInboxStore, useInbox, useAlertAction, useSeen } from "../data/useAlerts.ts";
+import { useInbox, useSeen } from "../data/useAlerts.ts";
 import { HelpStatus } from "./HelpStatus.tsx";
 import { Recording } from "./ListenButton.tsx";
+import { StaleNote } from "./offline/AsOf.tsx";
+import { useAnswerButton, useStaleSince } from "./offline/useAnswer.ts";
 
 export function InboxPage() {
     const t = useTranslation();
+    const staleSince = useStaleSince();
     // An answer must not move another alert under the pointer.
     const entries = [...(useInbox()?.entries ?? [])].sort(
         ({ alert: one }, { alert: other }) =>
@@ -21,7 +23,10 @@ export function InboxPage() {
     );
     return (
         <Page title={t("alerts.inbox")}>
-            {entries.length === 0 && <EmptyState title={t("alerts.none")}>{t("alerts.noneText")}</EmptyState>}
+            {staleSince !== null && <StaleNote time={staleSince} />}
+            {entries.length === 0 && staleSince === null && (
+                <EmptyState title={t("alerts.none")}>{t("alerts.noneText")}</EmptyState>
+            )}
             {entries.map((entry) => (
                 <Entry key={entry.alert.id} entry={entry} />
             ))}
@@ -31,8 +36,7 @@ export function InboxPage() {
 
 function Entry({ entry }: { entry: InboxEntry }) {
     const t = useTranslation();
-    const inbox = useInboxStore();
-    const action = useAlertAction();
+    const answerButton = useAnswerButton(entry.alert);
     const { alert, answer, meeting_link: link } = entry;
     useSeen(entry);
     return (
@@ -55,8 +59,7 @@ function Entry({ entry }: { entry: InboxEntry }) {
                             key={text}
                             size="big"
                             aria-pressed={answer?.choice === index + 1}
-                            disabled={action.busy}
-                            onClick={() => action.run(() => inbox.answer(alert.id, index + 1))}
+                            {...answerButton(index + 1)}
                         >
                             {text}
                         </Button>
@@ -65,7 +68,6 @@ function Entry({ entry }: { entry: InboxEntry }) {
                 <p role="status">
                     {answer && t("alerts.yourAnswer", { answer: alert.answers[answer.choice - 1] ?? "" })}
                 </p>
-                {action.error && <ErrorText text={`${t("alerts.answerFailed")} ${action.error}`} />}
             </div>
         </article>
     );

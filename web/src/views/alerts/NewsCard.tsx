@@ -7,6 +7,7 @@ import { Trans } from "../Trans.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { AlertTitle, UpdateList, toneOf } from "./AlertCard.tsx";
 import { HelpStatus } from "./HelpStatus.tsx";
+import { Undelivered } from "./offline/Undelivered.tsx";
 
 const TEXTS = {
     update: { label: "alerts.update", headline: "alerts.hasNews" },
@@ -49,6 +50,7 @@ export function NewsCard({ entry, kind, isLocked = false }: News & { isLocked?: 
             </div>
             <div className="al-answers">
                 {alert.closure && <StillInForce />}
+                {!isLocked && <Undelivered subject={alert.id} />}
                 {!isLocked && <HelpStatus entry={entry} />}
                 <Button onClick={() => news.confirm(entry)}>
                     {t(kind === "help" ? "shell.close" : "timeline.understood")}

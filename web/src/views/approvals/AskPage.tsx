@@ -135,7 +135,7 @@ function AskDialog({ draft, onClose }: { draft: Draft; onClose: () => void }) {
     const route: Route = { page: "approvals", section: "request", item: draft.id };
     const submit = async (): Promise<void> => {
         await approvals.ask(draft, t("approvals.footer", { link: location.origin + formatRoute(route) }));
-        router.go(route);
+        router.go(route, "replace");
     };
     return (
         <SignDialog

@@ -51,7 +51,7 @@ export function EverydayForm({ title, text, room, children }: EverydayFormProps)
         attempt.current = { entries, draft };
         const route: Route = { page: "approvals", section: "request", item: draft.id };
         await approvals.ask(draft, t("approvals.footer", { link: location.origin + formatRoute(route) }));
-        router.go(route);
+        router.go(route, "replace");
     };
     return (
         <>

@@ -2,33 +2,24 @@
 import { X } from "lucide-react";
 import { useEffect, useRef, useState, type ReactNode } from "react";
 import { createPortal } from "react-dom";
-import type { ActiveCall, ActiveCallState, EndReason } from "../../client/calls/activeCall.ts";
+import type { ActiveCall } from "../../client/calls/activeCall.ts";
 import type { CallParticipant } from "../../client/calls/participants.ts";
-import { IconButton } from "../../design/Button.tsx";
+import { Button, IconButton } from "../../design/Button.tsx";
+import { useCloseOnBack } from "../../design/closeOnBack.ts";
 import { useStore } from "../../design/useStore.ts";
-import type { TranslationKey } from "../../i18n/i18n.ts";
-import { errorMessage } from "../errorMessage.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { CallControls } from "./CallControls.tsx";
 import { CallHeader, type CallRoom } from "./CallHeader.tsx";
 import { CallStage, type Layout } from "./CallStage.tsx";
+import { playTonesOf } from "./callTones.ts";
 import { callPanel, minimised } from "./callView.ts";
 import { DeviceProblems } from "./DeviceSettings.tsx";
 import { floatingWindow } from "./floatingWindow.ts";
 import { MiniCall } from "./MiniCall.tsx";
 import { PeoplePanel } from "./PeoplePanel.tsx";
 import { useCallKeys } from "./useCallKeys.ts";
+import { useStatusText } from "./useStatusText.ts";
 import { logged } from "../../model/failureLog.ts";
-
-const REASONS: Record<EndReason, TranslationKey> = {
-    declined: "calls.declined",
-    unanswered: "calls.unanswered",
-    over: "calls.over",
-    ended: "calls.ended",
-    removed: "calls.removed",
-    elsewhere: "calls.elsewhere",
-    failed: "calls.failed",
-};
 
 interface Props {
     call: ActiveCall;
@@ -36,9 +27,16 @@ interface Props {
     /** For guests, who have no page behind the call. */
     chat?: ReactNode;
     hostActions?: ReactNode;
+    /** The progress of a call to a phone. */
+    status?: string;
+    /** Shown above the buttons. */
+    extra?: ReactNode;
+    onHold?: () => void;
+    /** Starts a failed call again. */
+    onRetry?: () => void;
 }
 
-export function ActiveCallView({ call, room, chat, hostActions }: Props) {
+export function ActiveCallView({ call, room, chat, hostActions, status, extra, onHold, onRetry }: Props) {
     const t = useTranslation();
     const state = useStore(call);
     const { problems } = useStore(call.media);
@@ -47,10 +45,14 @@ export function ActiveCallView({ call, room, chat, hostActions }: Props) {
     useEffect(() => () => callPanel.set(null), []);
     const [layout, setLayout] = useState<Layout>("grid");
     const screen = useRef<HTMLElement>(null);
-    const words = useStatusText(state, call, room?.name ?? "");
+    const words = useStatusText(call, room?.name ?? "", status);
+    const hasFailed = state.ended === "failed" || state.ended === "lost";
+    useEffect(() => playTonesOf(call), [call]);
     const news = useAnnouncements(state.participants);
     const unread = room?.unread ?? 0;
     useCallKeys(call, !small);
+    useCloseOnBack(!small && !chat, () => minimised.set(true));
+    useCloseOnBack(!small && panel !== null, () => callPanel.set(null));
     useEffect(() => {
         if (!small) screen.current?.focus();
         return small ? () => floatingWindow.getSnapshot()?.close() : leaveFullScreen;
@@ -78,6 +80,7 @@ export function ActiveCallView({ call, room, chat, hostActions }: Props) {
                     className="call"
                     data-theme="dark"
                     data-status={state.status}
+                    data-phase={state.phase}
                     tabIndex={-1}
                     aria-label={t("calls.controls")}
                 >
@@ -88,6 +91,7 @@ export function ActiveCallView({ call, room, chat, hostActions }: Props) {
                         layout={layout}
                         onLayout={setLayout}
                         onFullScreen={toggleFullScreen}
+                        isPhoneCall={call.order.isPhoneCall}
                         hasPeople={!call.direct}
                         canMinimise={!chat}
                     />
@@ -112,7 +116,15 @@ export function ActiveCallView({ call, room, chat, hostActions }: Props) {
                         {words}
                     </p>
                     <DeviceProblems problems={problems} className="call-status problem" />
-                    <CallControls call={call} state={state} hasChatPanel={!!chat} unread={unread} />
+                    {extra}
+                    {hasFailed && state.failure !== "calls-forbidden" && onRetry && (
+                        <p className="call-status">
+                            <Button variant="primary" onClick={onRetry}>
+                                {t("calls.retry")}
+                            </Button>
+                        </p>
+                    )}
+                    <CallControls call={call} state={state} hasChatPanel={!!chat} unread={unread} onHold={onHold} />
                 </section>
             )}
         </>
@@ -151,35 +163,6 @@ function toggleFullScreen(): void {
 
 function leaveFullScreen(): void {
     if (document.fullscreenElement) document.exitFullscreen().catch(logged("ActiveCallView"));
-}
-
-/** One sentence about the call, or nothing while all is well. */
-function useStatusText(state: ActiveCallState, call: ActiveCall, name: string): string {
-    const t = useTranslation();
-    const { status, ended, failure, participants } = state;
-    const talk = useStore(call.talk);
-    const { preparingBlur } = useStore(call.media);
-    const { role } = useStore(call.order);
-    const wasSilenced = useRef(false);
-    if (role !== "speaker" || state.microphone) wasSilenced.current = role !== "speaker";
-    const isCalling = call.direct && !call.answers;
-    if (status === "ended") {
-        if (!ended) return "";
-        return `${t(REASONS[ended], { name })}${failure ? ` ${t(errorMessage(failure))}` : ""}`;
-    }
-    if (status === "reconnecting") return t("calls.reconnecting");
-    if (status === "joining") return isCalling ? t("calls.calling", { name }) : t("calls.joining");
-    if (state.soundBlocked) return t("calls.soundBlocked");
-    if (role !== "speaker") return t(role === "muted" ? "calls.mutedByHost" : "calls.listening");
-    if (wasSilenced.current) return t("calls.maySpeak");
-    if (preparingBlur) return t("calls.blurPreparing");
-    const speaker = talk.enabled && participants.find((one) => one.id === talk.speaker);
-    if (speaker) return t("calls.talkOther", { name: speaker.person.name });
-    if (participants.some((one) => one.paused)) return t("calls.thin");
-    if (participants.some((one) => !one.own) || state.listeners.length > 0)
-        return talk.enabled ? t("calls.talkHint") : "";
-    if (!call.direct) return t("calls.alone");
-    return isCalling ? t("calls.calling", { name }) : t("calls.joining");
 }
 
 /** Tells screen readers who has come and gone, raised a hand, or reacted. */

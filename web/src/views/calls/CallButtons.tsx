@@ -1,6 +1,9 @@
 /** The buttons in the header of a room that start its call, or join it. */
-import { Phone, Video } from "lucide-react";
+import { BellRing, Phone, PhoneOff, Video } from "lucide-react";
 import { callsAvailable } from "../../client/calls/availability.ts";
+import { roomClasses } from "../../client/compliance/status.ts";
+import { toasts } from "../../design/Toasts.tsx";
+import { RUNG_PEOPLE_MAX } from "../../model/callList.ts";
 import { isAlertService } from "../../model/names.ts";
 import type { RoomSummary } from "../../model/roomSummary.ts";
 import { Button, IconButton } from "../../design/Button.tsx";
@@ -8,7 +11,7 @@ import { PHONE, useMedia } from "../../design/useMedia.ts";
 import { useStore } from "../../design/useStore.ts";
 import { MxcAvatar } from "../MxcAvatar.tsx";
 import { useTranslation } from "../useTranslation.ts";
-import { startCall, useCalls } from "./callsOf.ts";
+import { startAndRing, startCall, useCalls } from "./callsOf.ts";
 import { minimised } from "./callView.ts";
 import { useClient } from "../ClientContext.ts";
 
@@ -22,6 +25,7 @@ export default function CallButtons({ room }: { room: RoomSummary }) {
     const available = useStore(callsAvailable);
     const people = useStore(calls.running).has(room.id) ? calls.peopleIn(room.id) : [];
     const { maySend } = useStore(useClient().timeline(room.id));
+    const rules = useStore(roomClasses)[room.id]?.class;
     const count = people.length;
     if (active?.roomId === room.id) {
         return (
@@ -32,6 +36,7 @@ export default function CallButtons({ room }: { room: RoomSummary }) {
         );
     }
     if (!available || isAlertService(room.person)) return null;
+    if (rules?.forbids_calls) return <CallsForbidden by={rules.name} />;
     if (count > 0) {
         const label = t("calls.joinCount", { count });
         return (
@@ -64,6 +69,21 @@ export default function CallButtons({ room }: { room: RoomSummary }) {
             <IconButton label={t("calls.videoCall")} onClick={() => startCall(calls, room.id, true)}>
                 <Video className="i" aria-hidden="true" />
             </IconButton>
+            {room.kind === "room" && room.members > 1 && room.members <= RUNG_PEOPLE_MAX && !phone && (
+                <IconButton label={t("callOthers.ringAll")} onClick={() => startAndRing(calls, room.id)}>
+                    <BellRing className="i" aria-hidden="true" />
+                </IconButton>
+            )}
         </>
+    );
+}
+
+/** A button rather than a tooltip, so that touch screens show the reason too. */
+function CallsForbidden({ by }: { by: string }) {
+    const title = useTranslation()("callOthers.forbidden", { name: by });
+    return (
+        <IconButton label={title} onClick={() => toasts.show({ title })}>
+            <PhoneOff className="i" aria-hidden="true" />
+        </IconButton>
     );
 }

@@ -4,6 +4,7 @@ import {
     MessageSquare,
     Mic,
     MicOff,
+    Pause,
     PhoneOff,
     ScreenShare,
     ScreenShareOff,
@@ -53,16 +54,18 @@ interface CallControlsProps {
     state: ActiveCallState;
     hasChatPanel: boolean;
     unread: number;
+    onHold?: () => void;
 }
 
-export function CallControls({ call, state, hasChatPanel, unread }: CallControlsProps) {
+export function CallControls({ call, state, hasChatPanel, unread, onHold }: CallControlsProps) {
     const t = useTranslation();
     const { microphone, camera, screen, status } = state;
     const idle = status === "joining" || status === "ended";
     const talk = useStore(call.talk);
     const { role } = useStore(call.order);
     const sends = role !== "listener";
-    const canShare = sends && "getDisplayMedia" in (navigator.mediaDevices ?? {});
+    const { isPhoneCall } = call.order;
+    const canShare = sends && !isPhoneCall && "getDisplayMedia" in (navigator.mediaDevices ?? {});
     const isRaised = [...state.participants, ...state.listeners].some((one) => one.own && one.hand);
     const hand = {
         icon: Hand,
@@ -75,6 +78,8 @@ export function CallControls({ call, state, hasChatPanel, unread }: CallControls
     // A narrow screen has room for six buttons. Somebody who is muted needs the hand more than the microphone.
     const isNarrow = useMedia(PHONE) && canShare;
     const isHandInMenu = isNarrow && role !== "muted";
+    const hold = onHold && { icon: Pause, label: t("calls.hold"), disabled: idle || !state.since, onClick: onHold };
+    const overflow = [...(isHandInMenu ? [hand] : []), ...(hold ? [hold] : [])].map(toMenuItem);
     const openChat = (): void => {
         if (hasChatPanel) return callPanel.set(callPanel.getSnapshot() === "chat" ? null : "chat");
         minimised.set(true);
@@ -97,7 +102,7 @@ export function CallControls({ call, state, hasChatPanel, unread }: CallControls
                     />
                 )
             )}
-            {sends && (
+            {sends && !isPhoneCall && (
                 <Control
                     icon={camera ? Video : VideoOff}
                     label={t("calls.camera")}
@@ -107,7 +112,7 @@ export function CallControls({ call, state, hasChatPanel, unread }: CallControls
                     onClick={() => void call.setCamera(!camera)}
                 />
             )}
-            {!isHandInMenu && <Control {...hand} />}
+            {!isHandInMenu && !isPhoneCall && <Control {...hand} />}
             {canShare && (
                 <Control
                     icon={screen ? ScreenShareOff : ScreenShare}
@@ -118,8 +123,8 @@ export function CallControls({ call, state, hasChatPanel, unread }: CallControls
                     onClick={() => void call.setScreen(!screen)}
                 />
             )}
-            <Control icon={MessageSquare} label={t("calls.chat")} count={unread} onClick={openChat} />
-            <CallMenu call={call} overflow={isHandInMenu ? [toMenuItem(hand)] : []} mayFloat={!hasChatPanel} />
+            {!isPhoneCall && <Control icon={MessageSquare} label={t("calls.chat")} count={unread} onClick={openChat} />}
+            <CallMenu call={call} overflow={overflow} mayFloat={!hasChatPanel} />
             <Control icon={PhoneOff} label={t("calls.leave")} className="leave" onClick={() => void call.leave()} />
         </div>
     );

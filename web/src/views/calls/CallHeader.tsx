@@ -6,6 +6,7 @@ import { useEffect, useState } from "react";
 import type { ActiveCallState } from "../../client/calls/activeCall.ts";
 import { formatDuration } from "../../model/files.ts";
 import type { RoomSummary } from "../../model/roomSummary.ts";
+import { isShown } from "../../model/telephones.ts";
 import { IconButton } from "../../design/Button.tsx";
 import { Name } from "../../design/Name.tsx";
 import { useStore } from "../../design/useStore.ts";
@@ -13,12 +14,15 @@ import { MxcAvatar } from "../MxcAvatar.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import type { Layout } from "./CallStage.tsx";
 import { callPanel, minimised } from "./callView.ts";
+import { TelephoneNotice, useTelephoneWarning } from "./TelephoneNotice.tsx";
 
 export type CallRoom = Pick<RoomSummary, "id" | "name" | "avatar" | "kind" | "encrypted"> & Partial<RoomSummary>;
 
 interface CallHeaderProps {
     room: CallRoom | undefined;
     trust: CallTrust | undefined;
+    /** A call to a desk phone is never encrypted end to end, not even while it rings. */
+    isPhoneCall?: boolean;
     hasPeople: boolean;
     canMinimise: boolean;
     state: ActiveCallState;
@@ -34,6 +38,7 @@ export function CallHeader({
     layout,
     onLayout,
     onFullScreen,
+    isPhoneCall,
     hasPeople,
     canMinimise,
 }: CallHeaderProps) {
@@ -42,6 +47,9 @@ export function CallHeader({
     const count = new Set(everybody.map((one) => one.person.id)).size;
     const hands = everybody.filter((one) => one.hand).length;
     const isOpen = useStore(callPanel) === "people";
+
+    const warning = useTelephoneWarning(trust);
+    const isEncrypted = room?.encrypted && !isPhoneCall && !isShown(warning);
     return (
         <header>
             {room && <MxcAvatar id={room.person ?? room.id} name={room.name} mxc={room.avatar} kind={room.kind} />}
@@ -50,8 +58,9 @@ export function CallHeader({
                     <Name of={room?.name ?? ""} />
                 </h1>
                 <p className="sm dim ell">
-                    {room?.encrypted && <Lock className="i s" aria-hidden="true" />}{" "}
-                    {t(room?.encrypted ? "calls.encryptedPeople" : "calls.people", { count })}
+                    {isEncrypted && <Lock className="i s" aria-hidden="true" />}{" "}
+                    {t(isEncrypted ? "calls.encryptedPeople" : "calls.people", { count })}
+                    {warning === "possible" && !isPhoneCall && ` · ${t("telephones.allowed")}`}
                 </p>
                 {trust && <UnverifiedLine trust={trust} />}
             </div>
@@ -89,6 +98,7 @@ export function CallHeader({
                     <Minimize2 className="i" aria-hidden="true" />
                 </IconButton>
             )}
+            <TelephoneNotice trust={trust} />
         </header>
     );
 }

@@ -1,16 +1,31 @@
 /** Reactions, and what has no button of its own in a call. */
-import { AudioLines, Ellipsis, Focus, PictureInPicture2, RadioTower, Settings2 } from "lucide-react";
-import { useState } from "react";
+import {
+    AudioLines,
+    BellRing,
+    Ellipsis,
+    Focus,
+    PictureInPicture2,
+    RadioTower,
+    Settings2,
+    UserPlus,
+} from "lucide-react";
+import { Suspense, use, useState } from "react";
 import type { ActiveCall } from "../../client/calls/activeCall.ts";
 import { deviceChoice, saveDeviceChoice } from "../../client/calls/deviceChoice.ts";
 import { CALL_REACTIONS } from "../../model/calls.ts";
 import { Dialog } from "../../design/Dialog.tsx";
 import { Menu, type MenuItem } from "../../design/Menu.tsx";
 import { useStore } from "../../design/useStore.ts";
+import { ClientContext } from "../ClientContext.ts";
+import { ErrorBoundary } from "../ErrorBoundary.tsx";
+import { lazy } from "../lazy.tsx";
 import { showError } from "../showError.ts";
 import { useTranslation } from "../useTranslation.ts";
+import { callsOf, ringEverybody } from "./callsOf.ts";
 import { DeviceSettings } from "./DeviceSettings.tsx";
 import { canFloat, openFloatingWindow } from "./floatingWindow.ts";
+
+const AddPerson = lazy(() => import("./AddPerson.tsx"));
 
 const REACTIONS = [
     ["thumbsup", "calls.reactAgree"],
@@ -25,6 +40,8 @@ export function CallMenu({ call, overflow, mayFloat }: { call: ActiveCall; overf
     const { enabled, configurable } = useStore(call.talk);
     const [settingsOpen, setSettingsOpen] = useState(false);
     const devices = useDeviceItems(() => setSettingsOpen(true));
+    const [isAdding, setAdding] = useState(false);
+    const others = useOthersItems(call, () => setAdding(true));
     const reactions = REACTIONS.map(([name, label]) => ({
         label: t(label),
         icon: <span aria-hidden="true">{CALL_REACTIONS[name]}</span>,
@@ -57,6 +74,7 @@ export function CallMenu({ call, overflow, mayFloat }: { call: ActiveCall; overf
                 items={[
                     ...reactions,
                     "line",
+                    ...others,
                     ...overflow,
                     ...(canFloat && mayFloat ? [float] : []),
                     talk,
@@ -64,6 +82,13 @@ export function CallMenu({ call, overflow, mayFloat }: { call: ActiveCall; overf
                     ...devices,
                 ]}
             />
+            {isAdding && (
+                <ErrorBoundary of="layer">
+                    <Suspense>
+                        <AddPerson call={call} onClose={() => setAdding(false)} />
+                    </Suspense>
+                </ErrorBoundary>
+            )}
             {settingsOpen && (
                 <Dialog
                     wide
@@ -76,6 +101,28 @@ export function CallMenu({ call, overflow, mayFloat }: { call: ActiveCall; overf
             )}
         </>
     );
+}
+
+/** The ways to get other people into the call. Guests have none. */
+function useOthersItems(call: ActiveCall, choosePerson: () => void): MenuItem[] {
+    const t = useTranslation();
+    const client = use(ClientContext);
+    const hasBegun = useStore(call).since !== null;
+    if (!client || call.order.isPhoneCall) return [];
+
+    const calls = callsOf(client);
+    const add = {
+        label: t("callOthers.add"),
+        icon: <UserPlus className="i" aria-hidden="true" />,
+        disabled: !hasBegun,
+        onSelect: choosePerson,
+    };
+    const ring = {
+        label: t("callOthers.ringAll"),
+        icon: <BellRing className="i" aria-hidden="true" />,
+        onSelect: () => void ringEverybody(calls, call.roomId),
+    };
+    return [...(calls.mayAddPerson(call) ? [add] : []), ...(call.direct ? [] : [ring])];
 }
 
 function useDeviceItems(openSettings: () => void): MenuItem[] {

@@ -6,7 +6,9 @@ import { IconButton } from "../../design/Button.tsx";
 import { Dialog } from "../../design/Dialog.tsx";
 import { Name } from "../../design/Name.tsx";
 import { useStore } from "../../design/useStore.ts";
+import { isShown } from "../../model/telephones.ts";
 import { useTranslation } from "../useTranslation.ts";
+import { WhoCanHear } from "./TelephoneNotice.tsx";
 
 /** It also names devices that have no tile, because they send nothing. */
 export function UnverifiedLine({ trust }: { trust: CallTrust }) {
@@ -27,7 +29,8 @@ export function SecurityButton({ trust }: { trust: CallTrust }) {
     const t = useTranslation();
     const [isOpen, setOpen] = useState(false);
     const { holders, code } = useStore(trust);
-    const Icon = code && holders.every(({ isSigned }) => isSigned) ? ShieldCheck : ShieldAlert;
+    const warning = useStore(trust.telephoneWarning);
+    const Icon = code && !isShown(warning) && holders.every(({ isSigned }) => isSigned) ? ShieldCheck : ShieldAlert;
     return (
         <>
             <IconButton label={t("calls.securityCode")} onClick={() => setOpen(true)}>
@@ -35,6 +38,8 @@ export function SecurityButton({ trust }: { trust: CallTrust }) {
             </IconButton>
             {isOpen && (
                 <Dialog title={t("calls.securityCode")} closeLabel={t("shell.close")} onClose={() => setOpen(false)}>
+                    {warning !== "none" && <WhoCanHear isConnected={isShown(warning)} />}
+                    {warning !== "none" && <p>{t("telephones.keys")}</p>}
                     <p className="mono b" data-code={code}>
                         {code ?? t("calls.noCode")}
                     </p>

@@ -102,6 +102,7 @@ function Tile({ participant, pinned, onPin }: { participant: CallParticipant } &
     const notes = [
         own ? t("calls.you") : "",
         line === "weak" && !own ? t("calls.weak") : "",
+        participant.holding ? t("calls.isHolding") : "",
         soundMissing ? t("calls.soundMissing") : "",
         line === "lost" ? t("calls.lost") : "",
         line === "unreachable" ? t("calls.unreachable") : "",

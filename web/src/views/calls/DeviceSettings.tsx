@@ -9,8 +9,8 @@ import { Button } from "../../design/Button.tsx";
 import { Switch } from "../../design/Switch.tsx";
 import { useStore } from "../../design/useStore.ts";
 import type { TranslationKey } from "../../i18n/i18n.ts";
-import { playTone } from "../notifications/sounds.ts";
 import { useTranslation } from "../useTranslation.ts";
+import { playCallTone } from "./callTones.ts";
 
 const PROBLEMS: Record<InputKind, Record<DeviceProblem, TranslationKey>> = {
     microphone: {
@@ -58,7 +58,7 @@ export function DeviceSettings({ media, children }: { media: LocalMedia; childre
                 />
                 <DeviceSelect kind="microphone" all={devices} />
                 <DeviceSelect kind="speaker" all={devices} />
-                <Button size="small" onClick={() => playTone("mention")}>
+                <Button size="small" onClick={() => playCallTone("test")}>
                     <Volume2 className="i s" aria-hidden="true" />
                     {t("calls.testSpeaker")}
                 </Button>

@@ -10,6 +10,7 @@ import { Video } from "./CallStage.tsx";
 import { minimised } from "./callView.ts";
 import { DeviceProblems } from "./DeviceSettings.tsx";
 import { TalkButton } from "./TalkButton.tsx";
+import { TelephoneNotice } from "./TelephoneNotice.tsx";
 
 export function MiniCall({ call, state, words }: { call: ActiveCall; state: ActiveCallState; words: string }) {
     const t = useTranslation();
@@ -26,7 +27,8 @@ export function MiniCall({ call, state, words }: { call: ActiveCall; state: Acti
                     <MxcAvatar id={shown.person.id} name={shown.person.name} mxc={shown.person.avatar} size="l" />
                 )}
             </div>
-            <p className="sm ell">{words || (shown && <Name of={shown.person.name} />)}</p>
+            <p className={words ? "sm" : "sm ell"}>{words || (shown && <Name of={shown.person.name} />)}</p>
+            <TelephoneNotice trust={call.trust} />
             <DeviceProblems problems={problems} className="sm critical ct" />
             <div className="row">
                 {talk.enabled ? (

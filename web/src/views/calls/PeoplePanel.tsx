@@ -11,10 +11,12 @@ import { Name } from "../../design/Name.tsx";
 import { Switch } from "../../design/Switch.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { isGuest } from "../../model/names.ts";
+import { isTelephone } from "../../model/telephones.ts";
 import type { Person } from "../../model/timeline.ts";
 import { MxcAvatar } from "../MxcAvatar.tsx";
 import { showError } from "../showError.ts";
 import { useTranslation } from "../useTranslation.ts";
+import { TelephoneControls } from "./TelephoneControls.tsx";
 
 /** More listeners are only counted. Those with a raised hand come first. */
 const LISTENERS_SHOWN_MAX = 100;
@@ -41,13 +43,17 @@ export function PeoplePanel({
             {waiting.length > 0 && <h3>{t("meetings.waitingCount", { count: waiting.length })}</h3>}
             <ul>
                 {waiting.map((person) => (
-                    <Row key={person.id} person={person}>
+                    <Row
+                        key={person.id}
+                        person={person}
+                        note={isTelephone(person.id) ? t("telephones.unproven") : undefined}
+                    >
                         <Answers order={order} people={[person]} />
                     </Row>
                 ))}
             </ul>
             {waiting.length > 1 && <Answers order={order} people={waiting} />}
-            {isHost && <HostControls order={order}>{children}</HostControls>}
+            {isHost && !order.isPhoneCall && <HostControls order={order}>{children}</HostControls>}
             <h3>{t("meetings.inCall", { count: state.participants.length })}</h3>
             <ul>
                 {[...state.participants].sort(handsFirst).map((one) => (
@@ -102,6 +108,7 @@ function HostControls({ order, children }: { order: CallOrder; children: ReactNo
             {meetingId && (
                 <Switch label={t("meetings.lock")} checked={locked} onChange={(on) => run(order.setLocked(on))} />
             )}
+            {meetingId && <TelephoneControls order={order} meetingId={meetingId} />}
             <div className="row wrap">
                 {children}
                 <Button size="small" variant="outline-critical" onClick={() => setEnding(true)}>

@@ -3,7 +3,7 @@ import { useEffect } from "react";
 import type { ActiveCall } from "../../client/calls/activeCall.ts";
 import { showError } from "../showError.ts";
 
-const TYPING = "input, textarea, select, [contenteditable], [role=menu], [role=dialog]";
+const TYPING = "input, textarea, select, [contenteditable], [role=menu], [role=dialog], dialog";
 
 export function useCallKeys(call: ActiveCall, on: boolean): void {
     useEffect(() => {

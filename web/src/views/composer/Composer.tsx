@@ -2,6 +2,7 @@
 import { ArrowUp, Check, Mic, Plus } from "lucide-react";
 import { Suspense, useEffect, useId, useLayoutEffect, useRef, useState, type KeyboardEvent } from "react";
 import type { Timeline } from "../../client/timeline/timeline.ts";
+import { logged } from "../../model/failureLog.ts";
 import { loadWithRetry } from "../../model/loadWithRetry.ts";
 import type { RoomSummary } from "../../model/roomSummary.ts";
 import { mentionText } from "../../model/compose.ts";
@@ -17,7 +18,7 @@ import { useConnectionStatus } from "../state/connection.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { addAttachments } from "./attachments.ts";
 import { ReplyPreview, LongTextHint, UrgencyBanner } from "./ReplyPreview.tsx";
-import { Suggestions, useSuggestions, type Suggestion } from "./Suggestions.tsx";
+import { useSuggestions, type Suggestion } from "./useSuggestions.ts";
 import { applyStyle, ComposerTools } from "./ComposerTools.tsx";
 import { PhoneTools } from "./PhoneTools.tsx";
 import { useCommands } from "./useCommands.ts";
@@ -29,6 +30,7 @@ import { TABLE_RULE } from "../../model/markdown.ts";
 import { isForAnnouncements } from "../../client/messages/sendRights.ts";
 import "./composer.css";
 
+const Suggestions = lazy(() => import("./Suggestions.tsx"));
 const VoiceRecorder = lazy(() => import("./VoiceRecorder.tsx"));
 const ScheduledList = lazy(() => import("./ScheduledList.tsx"));
 const AttachmentTiles = lazy(() => language.loadNamespace("messages").then(() => import("./AttachmentTiles.tsx")));
@@ -123,6 +125,7 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
         return true;
     };
     const add = (files: Iterable<File>): void => addAttachments(tiles, files, client.media.uploadBytesMax);
+    useEffect(() => void Suggestions.preload().catch(logged("Composer")), []);
     const paste = usePaste(text === "", add);
     const hasTable = TABLE_RULE.test(text);
     const attach = (anchor: Element): void =>
@@ -195,7 +198,13 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
                     </Suspense>
                 </ErrorBoundary>
             )}
-            <Suggestions id={id} all={offered} at={chosen} onSelect={take} />
+            {offered.length > 0 && (
+                <ErrorBoundary of="layer">
+                    <Suspense fallback={null}>
+                        <Suggestions id={id} all={offered} at={chosen} onSelect={take} />
+                    </Suspense>
+                </ErrorBoundary>
+            )}
             {attached.length > 0 && (
                 <Suspense fallback={null}>
                     <AttachmentTiles tiles={tiles} />

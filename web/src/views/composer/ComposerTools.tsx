@@ -1,22 +1,16 @@
 /** The buttons below the message field: formatting, mention, emoji. */
-import { AtSign, Bold, Code, Italic, List, Smile, Strikethrough, TextQuote, Type } from "lucide-react";
-import { useState, type RefObject } from "react";
+import { AtSign, Smile, Type } from "lucide-react";
+import { Suspense, useState, type RefObject } from "react";
 import type { Timeline } from "../../client/timeline/timeline.ts";
 import { IconButton } from "../../design/Button.tsx";
-import type { TranslationKey } from "../../i18n/i18n.ts";
+import { ErrorBoundary } from "../ErrorBoundary.tsx";
+import { lazy } from "../lazy.tsx";
 import { overlay, anchorAt } from "../timeline/overlays.ts";
 import { useTranslation } from "../useTranslation.ts";
 import type { ComposerText } from "./useComposer.ts";
 import { replaceRange, toggleStyle, type Style } from "./textEditing.ts";
 
-const STYLES: readonly [Style, TranslationKey, typeof Bold][] = [
-    ["bold", "composer.bold", Bold],
-    ["italic", "composer.italic", Italic],
-    ["strike", "composer.strike", Strikethrough],
-    ["code", "composer.code", Code],
-    ["quote", "composer.quote", TextQuote],
-    ["list", "composer.list", List],
-];
+const StyleButtons = lazy(() => import("./StyleButtons.tsx"));
 
 /** Sets the caret after the field shows the new text. */
 function setSelection(field: HTMLTextAreaElement, from: number, to = from): void {
@@ -73,17 +67,13 @@ export function ComposerTools({ writing, field, timeline, children }: Props) {
             >
                 <Type className="i" aria-hidden="true" />
             </IconButton>
-            {formats &&
-                STYLES.map(([how, label, Icon]) => (
-                    <IconButton
-                        key={how}
-                        label={t(label)}
-                        onMouseDown={(event) => event.preventDefault()}
-                        onClick={() => field.current && applyStyle(field.current, writing, how)}
-                    >
-                        <Icon className="i s" aria-hidden="true" />
-                    </IconButton>
-                ))}
+            {formats && (
+                <ErrorBoundary of="layer">
+                    <Suspense fallback={null}>
+                        <StyleButtons onStyle={(how) => field.current && applyStyle(field.current, writing, how)} />
+                    </Suspense>
+                </ErrorBoundary>
+            )}
             <IconButton
                 label={t("composer.mention")}
                 onClick={() =>

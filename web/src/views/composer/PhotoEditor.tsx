@@ -123,7 +123,9 @@ export function PhotoEditor({
         const type = file.type === "image/jpeg" ? file.type : "image/png";
         const blob = await new Promise<Blob | null>((resolve) => canvas?.toBlob(resolve, type, 0.92));
         if (!blob) throw new Error("the photo cannot be encoded");
-        onSave(new File([blob], type === file.type ? file.name : file.name.replace(/(\.\w+)?$/, ".png"), { type }));
+
+        // The old name can say what was removed, such as the name of a patient.
+        onSave(new File([blob], `${t("messages.photoName")}.${type === "image/png" ? "png" : "jpg"}`, { type }));
     };
     // A selection that was not applied must not pass for a covered name.
     const footer = (

@@ -1,66 +1,12 @@
-/**
- * Suggests users after "@", emoji after ":" and commands after "/". Arrow keys select one, Enter or Tab inserts it, Escape
- * closes the list.
- */
+/** The list of suggestions above the message field. */
 import { Users } from "lucide-react";
-import { useEffect, useState } from "react";
-import type { Command } from "../../client/integrations/commands.ts";
-import type { Mention } from "../../model/compose.ts";
 import { Name } from "../../design/Name.tsx";
-import { useClient } from "../ClientContext.ts";
-import type { Emoji } from "../data/emoji.ts";
 import { MxcAvatar } from "../MxcAvatar.tsx";
 import { PersonLine } from "../people/PersonLine.tsx";
-import { useLanguage, useTranslation } from "../useTranslation.ts";
-import { suggestionTrigger } from "./textEditing.ts";
-import { useAllMembers } from "../data/useAllMembers.ts";
+import { useTranslation } from "../useTranslation.ts";
+import type { Suggestion } from "./useSuggestions.ts";
 
-export type Suggestion =
-    | { kind: "person"; mention: Mention; avatar: string | null }
-    | { kind: "emoji"; emoji: Emoji }
-    | { kind: "command"; command: Command };
-
-const PEOPLE_MAX = 6;
-const EMOJI_MAX = 7;
-
-/** The suggestions for the word before the caret. `begun`: the word has more than its first character. */
-export function useSuggestions(
-    roomId: string,
-    text: string,
-    caret: number,
-    commands: readonly Command[],
-): { all: readonly Suggestion[]; from: number; begun: boolean } {
-    const t = useTranslation();
-    const client = useClient();
-    const language = useLanguage();
-    const [emoji, setEmoji] = useState<readonly Suggestion[]>([]);
-    const word = suggestionTrigger(text, caret);
-    useAllMembers(roomId, word?.kind === "@");
-    const wanted = word?.kind === ":" ? word.word : null;
-    useEffect(() => {
-        if (wanted === null) return setEmoji([]);
-        let gone = false;
-        void import("../data/emoji.ts")
-            .then(async ({ findEmoji, loadEmoji }) => findEmoji(await loadEmoji(language), wanted, EMOJI_MAX))
-            .then((found) => !gone && setEmoji(found.map((one) => ({ kind: "emoji", emoji: one }))));
-        return () => {
-            gone = true;
-        };
-    }, [wanted, language]);
-    if (commands.length > 0)
-        return { all: commands.map((command) => ({ kind: "command", command })), from: 0, begun: text !== "/" };
-    if (!word) return { all: [], from: 0, begun: false };
-    if (word.kind === ":") return { all: emoji, from: word.from, begun: true };
-    const people: Suggestion[] = client.messages
-        .searchMembers(roomId, word.word, PEOPLE_MAX)
-        .map(({ id, name, avatar }) => ({ kind: "person", mention: { id, name }, avatar }));
-    if ("room".startsWith(word.word.toLowerCase()) && client.messages.mayMentionRoom(roomId)) {
-        people.push({ kind: "person", mention: { id: "@room", name: t("composer.everybody") }, avatar: null });
-    }
-    return { all: people, from: word.from, begun: word.word !== "" };
-}
-
-export function Suggestions({
+export default function Suggestions({
     id,
     all,
     at,
@@ -72,7 +18,6 @@ export function Suggestions({
     onSelect: (one: Suggestion) => void;
 }) {
     const t = useTranslation();
-    if (all.length === 0) return null;
     return (
         <ul className="suggest" role="listbox" id={id} aria-label={t("composer.suggestions")}>
             {all.map((one, index) => (

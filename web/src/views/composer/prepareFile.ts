@@ -4,12 +4,13 @@ import { stripPosition } from "../../model/stripPosition.ts";
 import type { PreparedFile } from "../../model/files.ts";
 import { isPhotoOrVideo } from "./attachments.ts";
 import { logged, logFailure } from "../../model/failureLog.ts";
+import { reducedSize } from "./photoSize.ts";
 
-/** A photographed page stays legible. */
-const PHOTO = { width: 2560, height: 2560 };
 const PHOTO_BYTES_MAX = 1 << 20;
 const THUMB = { width: 800, height: 600 };
 const THUMB_NEEDED_BYTES = 150_000;
+const OPAQUE = 255;
+const CHANNELS = 4;
 const HASH_PX = 32;
 const MEDIA_TIMEOUT_MS = 8000;
 
@@ -36,14 +37,27 @@ function draw(source: Drawable, width: number, height: number): OffscreenCanvas 
 
 function blurhashOf(source: Drawable, width: number, height: number): string {
     const size = scaledSize(width, height, { width: HASH_PX, height: HASH_PX });
-    const pixels = draw(source, size.width, size.height).getContext("2d")!.getImageData(0, 0, size.width, size.height);
+    const context = draw(source, size.width, size.height).getContext("2d")!;
+
+    // The hash has no transparency, and would show it as black.
+    context.globalCompositeOperation = "destination-over";
+    context.fillStyle = "white";
+    context.fillRect(0, 0, size.width, size.height);
+
+    const pixels = context.getImageData(0, 0, size.width, size.height);
     return encode(pixels.data, size.width, size.height, 4, 3);
 }
 
-async function createThumbnail(source: Drawable, width: number, height: number, clear: boolean) {
+function hasTransparency(canvas: OffscreenCanvas): boolean {
+    const { data } = canvas.getContext("2d")!.getImageData(0, 0, canvas.width, canvas.height);
+    return data.some((value, index) => index % CHANNELS === CHANNELS - 1 && value < OPAQUE);
+}
+
+async function createThumbnail(source: Drawable, width: number, height: number, isLossless: boolean) {
     const size = scaledSize(width, height, THUMB);
-    const blob = await draw(source, size.width, size.height).convertToBlob(
-        clear ? { type: "image/png" } : { type: "image/jpeg", quality: 0.8 },
+    const canvas = draw(source, size.width, size.height);
+    const blob = await canvas.convertToBlob(
+        isLossless || hasTransparency(canvas) ? { type: "image/png" } : { type: "image/jpeg", quality: 0.8 },
     );
     return { blob, info: { mimetype: blob.type, size: blob.size, w: size.width, h: size.height } };
 }
@@ -57,10 +71,12 @@ export async function withoutMetadata(file: File): Promise<Blob | null> {
 
 async function image(file: File, understood: Blob | null): Promise<UploadableFile> {
     const bitmap = await createImageBitmap(file);
-    const shrinks = file.type === "image/jpeg" && (understood ?? file).size > PHOTO_BYTES_MAX;
-    const { width, height } = shrinks ? scaledSize(bitmap.width, bitmap.height, PHOTO) : bitmap;
+    const isLarge = file.type === "image/jpeg" && (understood ?? file).size > PHOTO_BYTES_MAX;
+    const reduced = isLarge ? reducedSize(bitmap) : null;
+    const { width, height } = reduced ?? bitmap;
+
     // Images that cannot be parsed are drawn again, which removes everything else. That would stop an animation.
-    const source = file.type === "image/gif" ? file : shrinks ? null : understood;
+    const source = file.type === "image/gif" ? file : reduced ? null : understood;
     const blob = source ?? (await draw(bitmap, width, height).convertToBlob({ type: file.type, quality: 0.82 }));
     const info: Record<string, unknown> = {
         mimetype: blob.type,

@@ -32,20 +32,21 @@ export function usePaste(isEmpty: boolean, attach: (files: Iterable<File>) => vo
     useEffect(() => void (isEmpty && setPasted(null)), [isEmpty]);
     const onPaste: Pasting["onPaste"] = async (event) => {
         const { clipboardData, currentTarget: field } = event;
-        const [html, plain] = [
-            clipboardData.getData("text/html"),
-            clipboardData.getData("text/plain").replace(/\r\n?/g, "\n"),
-        ];
-        if (clipboardData.files.length > 0 && plain === "") {
-            event.preventDefault();
-            return attach(clipboardData.files);
-        }
-        if (!html && (wantsPlain.current || !plain.includes("\t"))) return;
+        const html = clipboardData.getData("text/html");
+        const plain = clipboardData.getData("text/plain").replace(/\r\n?/g, "\n");
+        const files = [...clipboardData.files];
+        if (!html && files.length === 0 && (wantsPlain.current || !plain.includes("\t"))) return;
+
         event.preventDefault();
+        if (files.length > 0 && plain === "") return attach(files);
         if (!converter) await load();
+
         let text = plain;
         try {
-            const rich = converter!.convertClipboard(html, plain);
+            if (converter!.standsForFiles(html, plain, files)) return attach(files);
+
+            const warn = () => toasts.show({ title: t("composer.comparePasted") });
+            const rich = converter!.convertClipboard(html, plain, warn);
             if (rich) {
                 text = converter!.fitInto(field.value.slice(0, field.selectionStart), rich);
                 setPasted({ rich, plain });
@@ -54,6 +55,7 @@ export function usePaste(isEmpty: boolean, attach: (files: Iterable<File>) => vo
             logFailure("usePaste", error);
             toasts.show({ title: t("composer.pastedPlain") });
         }
+
         if (
             text.length < UNDOABLE_MAX &&
             document.activeElement === field &&

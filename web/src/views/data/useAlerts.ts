@@ -1,7 +1,7 @@
 /** Hooks for the alerts API. Only views that are loaded on demand may import this. */
 import { useEffect, useState } from "react";
 import { Rejection, type Schemas, type InboxEntry, type AlertsApi } from "../../client/alerts/api.ts";
-import { Inbox } from "../../client/alerts/inbox.ts";
+import type { Inbox } from "../../client/alerts/inbox.ts";
 import type { AlphornClient } from "../../client/client.ts";
 import { toFailure } from "../../client/failures.ts";
 import { useStore } from "../../design/useStore.ts";
@@ -9,17 +9,14 @@ import { useClient } from "../ClientContext.ts";
 import { errorMessage } from "../errorMessage.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { reloadAll } from "./useServerData.ts";
+import type { ActionQueue } from "../../client/alerts/actionQueue.ts";
+import type { OpenIncidents } from "../../client/alerts/openIncidents.ts";
+import { alertsOf } from "../../client/alerts/sessionAlerts.ts";
 
-const inboxes = new WeakMap<AlphornClient, Inbox>();
-
-function inboxOf(client: AlphornClient): Inbox {
-    const inbox = inboxes.get(client) ?? new Inbox(client.sdk);
-    inboxes.set(client, inbox);
-    return inbox;
-}
-
-export const alertsApiOf = (client: AlphornClient): AlertsApi => inboxOf(client).api;
-export const useInboxStore = (): Inbox => inboxOf(useClient());
+export const alertsApiOf = (client: AlphornClient): AlertsApi => alertsOf(client).inbox.api;
+export const useInboxStore = (): Inbox => alertsOf(useClient()).inbox;
+export const useQueue = (): ActionQueue => alertsOf(useClient()).queue;
+export const useOpenIncidents = (): OpenIncidents => alertsOf(useClient()).incidents;
 export const useInbox = (): Schemas["Inbox"] | null => useStore(useInboxStore());
 
 /** The last value that was loaded, so that a page stays in place while the next one loads. */

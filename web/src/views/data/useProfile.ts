@@ -2,11 +2,14 @@
 import { useEffect, useMemo, useState } from "react";
 import { People, type Profile } from "../../client/people/people.ts";
 import { useClient } from "../ClientContext.ts";
+import { colleaguesOf } from "../../client/people/colleagues.ts";
 
 export function useProfile(userId: string): { profile: Profile; unknown: boolean } {
     const client = useClient();
     const people = useMemo(() => new People(client.sdk), [client]);
-    const [state, setState] = useState(() => ({ profile: people.cachedProfile(userId), unknown: false }));
+    // Without a server, only the stored list of colleagues has the phone numbers.
+    const known = (): Profile => ({ ...people.cachedProfile(userId), ...colleaguesOf(client).find(userId) });
+    const [state, setState] = useState(() => ({ profile: known(), unknown: false }));
     useEffect(() => {
         let here = true;
         const load = (): void =>
@@ -23,5 +26,5 @@ export function useProfile(userId: string): { profile: Profile; unknown: boolean
         };
     }, [people, userId]);
     // The state may still be that of another user.
-    return state.profile.id === userId ? state : { profile: people.cachedProfile(userId), unknown: false };
+    return state.profile.id === userId ? state : { profile: known(), unknown: false };
 }

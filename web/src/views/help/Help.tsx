@@ -50,7 +50,10 @@ export default function Help({ topic }: { topic?: string }) {
                         {open.sections.map((section) => (
                             <Part key={section.heading} section={section} language={language} />
                         ))}
-                        <footer>
+                        <footer className="row wrap">
+                            <Link className="btn" to={{ page: "settings", section: "phone" }}>
+                                {t("shell.addPhone")}
+                            </Link>
                             <Button onClick={() => shortcutsOpen.set(true)}>{t("help.keys")}</Button>
                         </footer>
                     </article>

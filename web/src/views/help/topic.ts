@@ -1,5 +1,5 @@
 /** A page of the help. Its texts are in `texts/<language>.ts`; its pictures are screenshots of this client. */
-export type TopicId = "start" | "talking" | "finding" | "nodes" | "keys" | "urgent" | "alerts" | "approvals";
+export type TopicId = "start" | "talking" | "finding" | "nodes" | "keys" | "urgent" | "alerts" | "approvals" | "folder";
 export type PictureName = "list" | "room" | "search" | "waiting" | "devices";
 
 export interface Section {

@@ -1,10 +1,10 @@
 /** The page "Calls": meetings, calls that are running, and those of the last days. */
 import { Phone, Settings2, Video } from "lucide-react";
-import { useEffect, useMemo, useState } from "react";
+import { useEffect, useState } from "react";
 import { callsAvailable } from "../../client/calls/availability.ts";
-import type { RoomCall } from "../../client/calls/calls.ts";
 import { serverNow } from "../../client/serverTime.ts";
-import type { CallOutcome } from "../../model/calls.ts";
+import type { ListedCall } from "../../model/callList.ts";
+import { cleanName, localpart } from "../../model/names.ts";
 import type { RoomSummary } from "../../model/roomSummary.ts";
 import { listTime } from "../../model/time.ts";
 import { Button, IconButton } from "../../design/Button.tsx";
@@ -18,16 +18,17 @@ import { MeetingDialog } from "./MeetingDialog.tsx";
 import { MeetingList } from "./MeetingList.tsx";
 import { useMeetings } from "./useMeetings.ts";
 import { MxcAvatar } from "../MxcAvatar.tsx";
+import { showError } from "../showError.ts";
 import { router } from "../router.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
-import { startCall, useCalls } from "../calls/callsOf.ts";
+import { callPerson, startCall, useCalls } from "../calls/callsOf.ts";
 import { lobby } from "../calls/callView.ts";
 import { LineTest } from "../calls/LineTest.tsx";
+import { ErrorLine } from "../ErrorLine.tsx";
 import "../calls/calls.css";
 
-const SHOWN_MAX = 100;
-
-const OUTCOMES: Record<CallOutcome, TranslationKey> = {
+const OUTCOMES: Record<ListedCall["outcome"], TranslationKey> = {
+    ringing: "callOthers.ringsNow",
     missed: "calls.missed",
     answered: "calls.answered",
     declined: "calls.declinedByYou",
@@ -40,11 +41,11 @@ export default function CallsPage({ test }: { test?: boolean }) {
     const calls = useCalls();
     const running = useStore(calls.running);
     const rooms = useStore(client.rooms);
-    const incoming = useStore(calls.incoming);
-    // The list of rooms changes with every event.
-    const past = useMemo(() => calls.history().slice(0, SHOWN_MAX), [calls, rooms, incoming]);
+    const past = useStore(calls.list).calls;
     const now = rooms.filter((room) => running.has(room.id));
-    const { list, reload } = useMeetings();
+    const { list, reload, hasFailed } = useMeetings();
+    const isPartial = useStore(hasFailed);
+    const isLoaded = useStore(list) !== null && !isPartial;
     useEffect(reload, [reload]);
     const meetings = useStore(list)?.meetings.filter(({ cancelled }) => !cancelled) ?? [];
     const [isCreating, setCreating] = useState(false);
@@ -70,7 +71,8 @@ export default function CallsPage({ test }: { test?: boolean }) {
                         {t("meetings.new")}
                     </Button>
                 </p>
-                {now.length + meetings.length + past.length === 0 && (
+                {isPartial && <ErrorLine error="errors.notLoaded" />}
+                {isLoaded && now.length + meetings.length + past.length === 0 && (
                     <EmptyState title={t("calls.none")}>{t("calls.noneWhy")}</EmptyState>
                 )}
                 {now.length > 0 && <h3>{t("calls.runningNow")}</h3>}
@@ -88,7 +90,7 @@ export default function CallsPage({ test }: { test?: boolean }) {
                 {past.length > 0 && <h3>{t("calls.earlier")}</h3>}
                 <ul>
                     {past.map((call) => (
-                        <PastCallRow key={call.eventId} call={call} />
+                        <PastCallRow key={`${call.roomId} ${call.at}`} call={call} />
                     ))}
                 </ul>
             </div>
@@ -108,18 +110,39 @@ function RoomLink({ room, note }: { room: RoomSummary; note?: string }) {
     );
 }
 
-function PastCallRow({ call }: { call: RoomCall }) {
+function PastCallRow({ call }: { call: ListedCall }) {
     const t = useTranslation();
     const language = useLanguage();
+    const client = useClient();
     const calls = useCalls();
-    const room = useClient().rooms.find(call.roomId);
-    if (!room) return null;
+    const room = client.rooms.find(call.roomId);
+    if (!room && call.outcome === "made") return null;
+
+    const note = `${t(OUTCOMES[call.outcome])} · ${listTime(call.at, serverNow(), language)}`;
+    const callBack = (): void => {
+        if (room) startCall(calls, call.roomId, call.video);
+        else callPerson(client, calls, call.caller).catch(showError);
+    };
     return (
         <li className={call.outcome}>
-            <RoomLink room={room} note={`${t(OUTCOMES[call.outcome])} · ${listTime(call.at, serverNow(), language)}`} />
-            <IconButton label={t("calls.callBack")} onClick={() => startCall(calls, call.roomId, call.video)}>
+            {room ? <RoomLink room={room} note={note} /> : <Caller id={call.caller} note={note} />}
+            <IconButton label={t("calls.callBack")} onClick={callBack}>
                 <Phone className="i" aria-hidden="true" />
             </IconButton>
         </li>
+    );
+}
+
+/** Stands for a room that the user has left. */
+function Caller({ id, note }: { id: string; note: string }) {
+    const name = cleanName(useClient().sdk.getUser(id)?.displayName, localpart(id));
+    return (
+        <span className="row grow">
+            <MxcAvatar id={id} name={name} mxc={null} />
+            <span className="grow">
+                <Name of={name} className="ell" />
+                <span className="sm muted call-note">{note}</span>
+            </span>
+        </span>
     );
 }

@@ -19,6 +19,8 @@ import { WritableStore } from "../../model/store.ts";
 import { ActiveCallView } from "../calls/ActiveCallView.tsx";
 import { callPanel } from "../calls/callView.ts";
 import { DeviceSettings } from "../calls/DeviceSettings.tsx";
+import { DialIn } from "../calls/DialIn.tsx";
+import { WhoCanHear } from "../calls/TelephoneNotice.tsx";
 import { errorMessage } from "../errorMessage.ts";
 import { useContinuity } from "../state/connection.ts";
 import { LanguageChoice } from "../signin/LanguageChoice.tsx";
@@ -42,6 +44,7 @@ const ENDS: Partial<Record<Over["why"], TranslationKey>> = {
     removed: "meetings.removed",
     ended: "calls.ended",
     failed: "calls.failed",
+    lost: "calls.interrupted",
 };
 
 export default function GuestPage({ onSignIn }: { onSignIn: () => void }) {
@@ -202,10 +205,15 @@ function Entrance({ code, info, name, setName, visit, setVisit }: EntranceProps)
                     </Button>
                 </form>
             )}
-            <p className="sm muted">
-                <Lock className="i s" aria-hidden="true" /> {t("meetings.private")}{" "}
-                {info.archive !== "none" && t("meetings.archived")}
-            </p>
+            {info.telephones === "allowed" ? (
+                <WhoCanHear />
+            ) : (
+                <p className="sm muted">
+                    <Lock className="i s" aria-hidden="true" /> {t("meetings.private")}
+                </p>
+            )}
+            {info.archive !== "none" && <p className="sm muted">{t("meetings.archived")}</p>}
+            <DialIn of={info.dial_in} />
             {info.town_hall ? (
                 <p>{t("calls.listening")}</p>
             ) : (

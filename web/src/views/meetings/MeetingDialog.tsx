@@ -8,6 +8,8 @@ import { Field } from "../../design/Field.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { longDate } from "../../model/time.ts";
 import { saveFile } from "../admin/import/saveFile.ts";
+import { DialIn } from "../calls/DialIn.tsx";
+import { WhoCanHear } from "../calls/TelephoneNotice.tsx";
 import { ErrorLine, ErrorText } from "../ErrorLine.tsx";
 import { showError } from "../showError.ts";
 import { useAsyncAction } from "../useAsyncAction.ts";
@@ -61,7 +63,8 @@ interface OverviewProps {
     onClose: () => void;
 }
 
-function Overview({ details: { meeting, is_host, door, unsent, invitees, dates }, onStep, onClose }: OverviewProps) {
+function Overview({ details, onStep, onClose }: OverviewProps) {
+    const { meeting, is_host, door, unsent, invitees, dates } = details;
     const t = useTranslation();
     const language = useLanguage();
     const meetings = useMeetings();
@@ -96,6 +99,8 @@ function Overview({ details: { meeting, is_host, door, unsent, invitees, dates }
                     hint={t("meetings.linkHint", { date: longDate(meeting.expires_at, serverNow(), language) })}
                     onFocus={(event) => event.target.select()}
                 />
+                <DialIn of={details.dial_in} />
+                {details.telephones === "allowed" && <WhoCanHear />}
                 {door !== "open" && <p className="notice urgent">{t(CLOSED_DOORS[door])}</p>}
                 {sendsMail && invitees.length > 0 && (
                     <p className="sm muted" role="status">

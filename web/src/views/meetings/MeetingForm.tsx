@@ -1,6 +1,6 @@
 /** Creates or changes a meeting. Every field is optional, so a link takes one more press. */
 import { useId, useState, type FormEvent } from "react";
-import { InvalidMeeting, type MeetingDetails, type Schemas } from "../../client/calls/meetingsApi.ts";
+import { DiallingRefused, InvalidMeeting, type MeetingDetails, type Schemas } from "../../client/calls/meetingsApi.ts";
 import type { DirectoryUser } from "../../client/rooms/roomActions.ts";
 import { Dialog } from "../../design/Dialog.tsx";
 import { Field } from "../../design/Field.tsx";
@@ -9,7 +9,9 @@ import { useStore } from "../../design/useStore.ts";
 import { parseAddresses } from "../../model/meetings.ts";
 import { localpart } from "../../model/names.ts";
 import { fromLocalInput, toLocalInput } from "../../model/time.ts";
+import { whyNotDialled } from "../calls/telephoneTexts.ts";
 import { useClient } from "../ClientContext.ts";
+import { useTelephony } from "../data/useTelephony.ts";
 import { ErrorText } from "../ErrorLine.tsx";
 import { FormButtons } from "../FormButtons.tsx";
 import { PeoplePicker } from "../people/PeoplePicker.tsx";
@@ -69,6 +71,9 @@ export function MeetingForm({ before, onSaved, onClose }: Props) {
     const [schedule, setSchedule] = useState(before?.meeting.schedule ?? null);
     const [title_in_subject, setTitleInSubject] = useState(before?.title_in_subject ?? true);
     const [isTownHall, setTownHall] = useState(false);
+    const offersTelephones = useTelephony() && before?.telephones !== "forbidden";
+    // Null leaves it as it is, because a host may change it in the call meanwhile.
+    const [telephones, setTelephones] = useState<boolean | null>(null);
     const [words, setWords] = useState("");
     const [people, setPeople] = useState<readonly DirectoryUser[]>(() =>
         invited
@@ -88,6 +93,7 @@ export function MeetingForm({ before, onSaved, onClose }: Props) {
             title_in_subject,
             title,
             schedule,
+            ...(telephones !== null && { telephones }),
             language: before?.language ?? language,
             invitees: [...people.map(({ id }) => id), ...addresses],
         };
@@ -96,6 +102,7 @@ export function MeetingForm({ before, onSaved, onClose }: Props) {
             : api.create({ ...input, transaction_id, town_hall: isTownHall });
         void action.run(() =>
             saved.then(onSaved, (error) => {
+                if (error instanceof DiallingRefused) return setProblem(t(whyNotDialled(error)));
                 if (!(error instanceof InvalidMeeting)) throw error;
                 setProblem(t("meetings.rejected", { reason: error.reason }));
             }),
@@ -163,6 +170,14 @@ export function MeetingForm({ before, onSaved, onClose }: Props) {
                         hint={t("meetings.townHallHint")}
                         checked={isTownHall}
                         onChange={setTownHall}
+                    />
+                )}
+                {offersTelephones && (
+                    <Switch
+                        label={t("telephones.allow")}
+                        hint={t("telephones.allowHint")}
+                        checked={telephones ?? before?.telephones === "allowed"}
+                        onChange={setTelephones}
                     />
                 )}
                 {error && (

@@ -12,6 +12,7 @@ import { useStore } from "../../design/useStore.ts";
 import type { TranslationKey } from "../../i18n/i18n.ts";
 import { isReminderDue, meetingCode } from "../../model/meetings.ts";
 import { isQuiet } from "../../model/notifications.ts";
+import { isTelephone } from "../../model/telephones.ts";
 import { joinAtOnce, useCalls } from "../calls/callsOf.ts";
 import { callPanel, lobby, minimised } from "../calls/callView.ts";
 import { notifyInBackground } from "../calls/notify.ts";
@@ -166,6 +167,7 @@ function WaitingCard({ order, meeting, isJoined }: { order: CallOrder; meeting: 
                     title={<Name of={meeting.title} />}
                 />
             </h2>
+            {first.some(({ id }) => isTelephone(id)) && <p className="sm muted">{t("telephones.unproven")}</p>}
             {isJoined ? (
                 <Answers order={order} people={first} />
             ) : (

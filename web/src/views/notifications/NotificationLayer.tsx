@@ -30,14 +30,14 @@ export default function NotificationLayer() {
 }
 
 function useRestoreCheck(): void {
-    const { sdk } = useClient();
+    const { sdk, outbox } = useClient();
     useEffect(
         () =>
-            watchForRestores(sdk, (room) => {
+            watchForRestores(sdk, outbox, (room) => {
                 const action = { label: t("notifications.showLost"), run: () => router.go({ page: "chats", room }) };
                 toasts.show({ title: t("notifications.messagesLost"), action });
             }),
-        [sdk],
+        [sdk, outbox],
     );
 }
 

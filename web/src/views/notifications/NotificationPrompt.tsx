@@ -3,6 +3,7 @@ import { BellRing } from "lucide-react";
 import type { ReactNode } from "react";
 import { Button } from "../../design/Button.tsx";
 import { Dialog } from "../../design/Dialog.tsx";
+import { Link } from "../Link.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { requestPermission, permission } from "./permission.ts";
 
@@ -48,6 +49,11 @@ export function NotificationPrompt({ aside, onDone }: { aside?: ReactNode; onDon
                           ? "notifications.none"
                           : "notifications.askHint",
                 )}
+            </p>
+            <p>
+                <Link to={{ page: "settings", section: "phone" }} onClick={onDone}>
+                    {t("shell.addPhone")}
+                </Link>
             </p>
         </Dialog>
     );

@@ -23,6 +23,13 @@ export function sharePushSettings(): Promise<void> {
             invitation: t("notifications.invitation"),
             activated: t("notifications.activated"),
         },
+        callTexts: {
+            ringing: t("notifications.callRinging"),
+            missed: t("notifications.callMissed"),
+            answered: t("notifications.callAnswered"),
+            declined: t("notifications.callDeclined"),
+            made: t("notifications.callMade"),
+        },
     });
 }
 

@@ -7,6 +7,7 @@ import { useTranslation } from "../useTranslation.ts";
 interface Props {
     /** Where the Back button of phones leads. */
     back?: "alerts" | "approvals" | "records";
+    backSection?: string;
     title: ReactNode;
     icon?: ReactNode;
     subtitle?: ReactNode;
@@ -14,12 +15,12 @@ interface Props {
     children?: ReactNode;
 }
 
-export function Page({ back = "alerts", title, icon, subtitle, actions, children }: Props) {
+export function Page({ back = "alerts", backSection, title, icon, subtitle, actions, children }: Props) {
     const t = useTranslation();
     return (
         <section className="al-main">
             <header>
-                <Link to={{ page: back }} className="ib al-back" aria-label={t("shell.back")}>
+                <Link to={{ page: back, section: backSection }} className="ib al-back" aria-label={t("shell.back")}>
                     <ArrowLeft className="i l" aria-hidden="true" />
                 </Link>
                 {icon}

@@ -5,6 +5,8 @@ export function TextArea(props: {
     label: string;
     value: string;
     optional?: boolean;
+    /** The caller checks the length, so that pasted text is not cut off. */
+    unlimited?: boolean;
     onChange: (text: string) => void;
 }) {
     const id = useId();
@@ -16,7 +18,7 @@ export function TextArea(props: {
                 className="in"
                 rows={4}
                 required={!props.optional}
-                maxLength={2_000}
+                maxLength={props.unlimited ? undefined : 2_000}
                 value={props.value}
                 onChange={(event) => props.onChange(event.target.value)}
             />

@@ -8,16 +8,19 @@ import { EmptyState } from "../../design/Empty.tsx";
 import { useClient } from "../ClientContext.ts";
 import { router } from "../router.ts";
 import { showError } from "../showError.ts";
-import { useTranslation } from "../useTranslation.ts";
+import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { PersonSummary } from "./PersonSummary.tsx";
 import { showPerson } from "./personStore.ts";
 import { usePeople } from "./usePeople.ts";
+import { ErrorLine } from "../ErrorLine.tsx";
+import { dateAndTime } from "../../model/time.ts";
 import "./people.css";
 
 export default function People({ user }: { user?: string }) {
     const t = useTranslation();
     const [words, setWords] = useState("");
-    const { people, searching } = usePeople(words);
+    const language = useLanguage();
+    const { people, searching, hasFailed, receivedAt } = usePeople(words);
     const scroller = useRef<HTMLDivElement>(null);
     // The route contains the user whose card is open.
     useEffect(() => {
@@ -42,6 +45,15 @@ export default function People({ user }: { user?: string }) {
                     />
                 </label>
             </header>
+            {hasFailed && (
+                <div className="people-note sm muted">
+                    {receivedAt ? (
+                        t("people.asOf", { time: dateAndTime(receivedAt, language) })
+                    ) : (
+                        <ErrorLine error="errors.notLoaded" />
+                    )}
+                </div>
+            )}
             <div className="people-scroll" ref={scroller} aria-busy={searching}>
                 {people.length > 0 ? (
                     <Virtualizer as="ul" item="li" scrollRef={scroller} itemSize={56}>
@@ -51,6 +63,7 @@ export default function People({ user }: { user?: string }) {
                     </Virtualizer>
                 ) : (
                     !searching &&
+                    (!hasFailed || (receivedAt !== null && words.trim() !== "")) &&
                     (words.trim() === "" ? (
                         <EmptyState title={t("people.nobodyYet")}>{t("people.nobodyYetText")}</EmptyState>
                     ) : (

@@ -28,6 +28,7 @@ import { SiteTag } from "../sites/SiteTag.tsx";
 import "./people.css";
 
 const CallPerson = lazy(() => language.loadNamespace("calls").then(() => import("../calls/CallPerson.tsx")));
+const CallDeskPhone = lazy(() => language.loadNamespace("calls").then(() => import("../calls/CallDeskPhone.tsx")));
 const PersonKeys = lazy(() => language.loadNamespace("keys").then(() => import("../security/PersonKeys.tsx")));
 const DutyTags = lazy(() => language.loadNamespace("alerts").then(() => import("../alerts/onCall/DutyTags.tsx")));
 const ArchiveCard = lazy(() => language.loadNamespace("records").then(() => import("../records/ArchiveCard.tsx")));
@@ -121,12 +122,8 @@ function PersonCard({ userId, roomId, onClose }: OpenCard & { onClose: () => voi
                                 <CallPerson userId={userId} onCall={onClose} />
                             </Suspense>
                         )}
-                        {[...new Set([profile.extension, profile.phone])].filter(Boolean).map((number) => (
-                            <a key={number} className="btn" href={phoneUrl(number)}>
-                                <Phone className="i" aria-hidden="true" />
-                                {number}
-                            </a>
-                        ))}
+                        {profile.extension && <Extension userId={userId} number={profile.extension} onCall={onClose} />}
+                        {profile.phone && profile.phone !== profile.extension && <PhoneLink number={profile.phone} />}
                         {profile.email && (
                             <a className="btn" href={`mailto:${profile.email}`}>
                                 <Mail className="i" aria-hidden="true" />
@@ -160,6 +157,24 @@ function PersonCard({ userId, roomId, onClose }: OpenCard & { onClose: () => voi
                 </IconButton>
             </p>
         </Dialog>
+    );
+}
+
+function PhoneLink({ number }: { number: string }) {
+    return (
+        <a className="btn" href={phoneUrl(number)}>
+            <Phone className="i" aria-hidden="true" />
+            {number}
+        </a>
+    );
+}
+
+function Extension(props: { userId: string; number: string; onCall: () => void }) {
+    const link = <PhoneLink number={props.number} />;
+    return (
+        <Suspense fallback={link}>
+            <CallDeskPhone {...props} link={link} />
+        </Suspense>
     );
 }
 

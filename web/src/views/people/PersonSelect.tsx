@@ -11,6 +11,7 @@ import { useClient } from "../ClientContext.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { PersonSummary } from "./PersonSummary.tsx";
 import { usePeople } from "./usePeople.ts";
+import { ErrorLine } from "../ErrorLine.tsx";
 import "./people.css";
 
 interface Props {
@@ -37,7 +38,7 @@ export function PersonSelect({ words, onWords, without = [], onChoose, onRemoveL
     const scroller = useRef<HTMLDivElement>(null);
     const list = useRef<VirtualizerHandle>(null);
     const [at, setAt] = useState(0);
-    const { people, searching } = usePeople(words);
+    const { people, searching, hasFailed } = usePeople(words);
     const entries = useEntries(
         people.filter((one) => !without.includes(one.id)),
         words,
@@ -116,7 +117,8 @@ export function PersonSelect({ words, onWords, without = [], onChoose, onRemoveL
                         ),
                     )}
                 </Virtualizer>
-                {choices.length === 0 && !searching && (
+                {choices.length === 0 && hasFailed && <ErrorLine error="errors.notLoaded" />}
+                {choices.length === 0 && !searching && !hasFailed && (
                     <p className="muted pad">{t(words.trim() === "" ? "people.nobodyYetText" : "people.nobody")}</p>
                 )}
             </div>

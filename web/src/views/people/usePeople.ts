@@ -9,6 +9,7 @@ import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { logged } from "../../model/failureLog.ts";
+import { useConnectionStatus } from "../state/connection.ts";
 
 const SEARCH_DELAY_MS = 250;
 /** Presence changes often, but only matters while the list is visible. */
@@ -20,20 +21,25 @@ export interface FoundPeople {
     people: readonly Colleague[];
     /** True if there may be more results. */
     searching: boolean;
+    /** The server has not answered, so people may be missing. */
+    hasFailed: boolean;
+    receivedAt: number | null;
 }
 
 /** All colleagues if `words` is empty. */
 export function usePeople(words: string): FoundPeople {
     const store = colleaguesOf(useClient());
     const list = useStore(store);
+    const isOffline = useConnectionStatus().state === "offline";
     useEffect(() => {
+        if (isOffline) return;
         const refresh = (): void => {
             if (document.visibilityState === "visible") store.refresh(REFRESH_INTERVAL_MS / 2);
         };
         refresh();
         const timer = setInterval(refresh, REFRESH_INTERVAL_MS);
         return () => clearInterval(timer);
-    }, [store]);
+    }, [store, isOffline]);
     const deferred = useDeferredValue(words);
     const known = useMemo(() => findColleagues(list.people, deferred), [list.people, deferred]);
     const { found, query } = useUserSearch(words);
@@ -45,7 +51,12 @@ export function usePeople(words: string): FoundPeople {
         const seen = new Set<string>();
         return [...onDuty, ...known, ...found.map(withoutWork)].filter(({ id }) => !seen.has(id) && seen.add(id));
     }, [known, found, deferred, store]);
-    return { people, searching: !list.loaded || query !== words };
+    return {
+        people,
+        searching: !list.loaded || query !== words,
+        hasFailed: list.hasFailed || isOffline,
+        receivedAt: list.receivedAt,
+    };
 }
 
 export function useColleague(userId: string): Colleague | undefined {

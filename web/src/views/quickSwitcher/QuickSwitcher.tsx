@@ -15,6 +15,7 @@ import { router } from "../router.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { searchWords } from "./quickSwitcherStore.ts";
 import { useCommands } from "./useCommands.tsx";
+import { useConnectionStatus } from "../state/connection.ts";
 import "./quickSwitcher.css";
 
 interface SwitcherEntry {
@@ -94,6 +95,7 @@ function useSwitcherEntries(words: string): SwitcherEntry[] {
 
 export default function QuickSwitcher({ onClose }: { onClose: () => void }) {
     const t = useTranslation();
+    const isOffline = useConnectionStatus().state === "offline";
     const id = useId();
     const [words, setWords] = useState("");
     const [at, setAt] = useState(0);
@@ -166,7 +168,9 @@ export default function QuickSwitcher({ onClose }: { onClose: () => void }) {
                             </div>
                         ))}
                     </div>
-                    {choices.length === 0 && <p className="muted jump-none">{t("jump.none")}</p>}
+                    {choices.length === 0 && (
+                        <p className="muted jump-none">{t(isOffline ? "errors.notLoaded" : "jump.none")}</p>
+                    )}
                 </Dialog.Popup>
             </Dialog.Portal>
         </Dialog.Root>

@@ -123,6 +123,7 @@ function ClassDialog({ listed, archive, onReview, onClose }: DialogProps) {
     const [isArchived, setArchived] = useState((old?.archive ?? "none") !== "none");
     const [isSupervised, setSupervised] = useState(old?.archive === "supervised");
     const [isLocal, setLocal] = useState(old?.invitees === "local");
+    const [forbidsCalls, setForbidsCalls] = useState(old?.forbids_calls ?? false);
     const [residency, setResidency] = useState(old?.residency?.join(", ") ?? "");
     const [departments, setDepartments] = useState(old?.departments?.join(", ") ?? "");
     const lifetimes = [...new Set([...CLASS_LIFETIMES_MS, ...(old?.lifetime_ms ? [old.lifetime_ms] : [])])].sort(
@@ -133,6 +134,7 @@ function ClassDialog({ listed, archive, onReview, onClose }: DialogProps) {
         lifetime_ms: lifetime,
         archive: isArchived ? (isSupervised ? "supervised" : "sealed") : "none",
         invitees: isLocal ? "local" : "anyone",
+        forbids_calls: forbidsCalls,
         residency: old?.residency ?? listOf(residency),
         departments: listOf(departments),
     };
@@ -176,6 +178,7 @@ function ClassDialog({ listed, archive, onReview, onClose }: DialogProps) {
                 </div>
             )}
             <Checkbox label={t("classes.local")} checked={isLocal} onChange={setLocal} />
+            <Checkbox label={t("classes.noCalls")} checked={forbidsCalls} onChange={setForbidsCalls} />
             <Field
                 label={t("records.departments")}
                 hint={t("records.departmentsHint")}

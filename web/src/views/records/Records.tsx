@@ -55,7 +55,12 @@ export default function Records({ section }: { section?: string }) {
     useEffect(() => void fetchComplianceRoles(sdk), [sdk]);
     if (roles && (roles.records_manager || roles.auditor || roles.reviewer || administrator))
         return <Sections section={section} roles={roles} isAdministrator={administrator === true} />;
-    if (!roles || administrator === null) return null;
+    if (!roles || administrator === null)
+        return (
+            <div className="page late">
+                <EmptyState title={t("alerts.waitingForServer")} />
+            </div>
+        );
     return (
         <div className="page">
             <EmptyState title={t("shell.records")}>{t("records.onlyManagers")}</EmptyState>

@@ -41,7 +41,7 @@ const CallButtons = lazy(() => language.loadNamespace("calls").then(() => import
 const ArchiveNotice = lazy(() => language.loadNamespace("records").then(() => import("../records/ArchiveNotice.tsx")));
 const BridgeNotice = lazy(() => import("../timeline/BridgeNotice.tsx"));
 const KnockBanner = lazy(() => import("../roomPanel/KnockBanner.tsx"));
-const NotJoined = lazy(() => import("../spaces/NotJoined.tsx"));
+const NotJoined = lazy(() => language.loadNamespace("rooms").then(() => import("../spaces/NotJoined.tsx")));
 
 interface RoomPaneProps extends OpenPanels {
     roomId: string;
@@ -209,7 +209,7 @@ function Head({ room, panel, details }: { room: RoomSummary } & OpenPanels) {
                 </Suspense>
             </ErrorBoundary>
             <IconButton
-                label={t("search.title")}
+                label={t("rooms.searchMessages")}
                 on={panel === "search"}
                 aria-pressed={panel === "search"}
                 onClick={() => togglePanel("search")}

@@ -8,6 +8,7 @@ import { formatRoute } from "../../model/route.ts";
 import { Button } from "../../design/Button.tsx";
 import { Name } from "../../design/Name.tsx";
 import { toasts } from "../../design/Toasts.tsx";
+import { useCloseOnBack } from "../../design/closeOnBack.ts";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
 import { Link } from "../Link.tsx";
@@ -40,6 +41,7 @@ export default function Details({ roomId }: { roomId: string }) {
     const isDirect = useRoom(roomId)?.kind === "person";
     const [page, setPage] = useState<"main" | "members" | "files">("main");
     const [dialog, setDialog] = useState<"invite" | "leave" | null>(null);
+    useCloseOnBack(page !== "main", () => setPage("main"));
     if (!room) return <PanelFrame title={t("details.title")} onClose={close} flat />;
     const back = { label: t("details.back"), onBack: () => setPage("main") };
     const dialogs = (

@@ -11,6 +11,7 @@ import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
 import { Link } from "../Link.tsx";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
+import { ErrorLine } from "../ErrorLine.tsx";
 
 const PREVIEW_FILES = 3;
 const ICONS: Record<RoomFile["kind"], LucideIcon> = {
@@ -38,7 +39,7 @@ function FileRow({ roomId, one }: { roomId: string; one: RoomFile }) {
 export function FilesPreview({ roomId, onAll }: { roomId: string; onAll: () => void }) {
     const t = useTranslation();
     const client = useClient();
-    const { files, loading } = useStore(useMemo(() => new RoomFiles(client.sdk, roomId), [client, roomId]));
+    const { files, loading, hasFailed } = useStore(useMemo(() => new RoomFiles(client.sdk, roomId), [client, roomId]));
     return (
         <section className="stack">
             <h4 className="row">
@@ -49,7 +50,8 @@ export function FilesPreview({ roomId, onAll }: { roomId: string; onAll: () => v
                     </button>
                 )}
             </h4>
-            {files.length === 0 && !loading && <p className="sm dim">{t("details.noFiles")}</p>}
+            {hasFailed && <p className="sm dim">{t("errors.notLoaded")}</p>}
+            {files.length === 0 && !hasFailed && !loading && <p className="sm dim">{t("details.noFiles")}</p>}
             <ul className="stack-tight">
                 {files.slice(0, PREVIEW_FILES).map((one) => (
                     <li key={one.eventId}>
@@ -65,7 +67,7 @@ export function FilesPage({ roomId }: { roomId: string }) {
     const t = useTranslation();
     const client = useClient();
     const store = useMemo(() => new RoomFiles(client.sdk, roomId), [client, roomId]);
-    const { files, loading, hasOlder } = useStore(store);
+    const { files, loading, hasOlder, hasFailed } = useStore(store);
     const [kind, setKind] = useState<"all" | "pictures" | "documents">("all");
     const shown = files.filter(
         (one) => kind === "all" || (kind === "pictures") === (one.kind === "image" || one.kind === "video"),
@@ -82,7 +84,8 @@ export function FilesPage({ roomId }: { roomId: string }) {
                     { value: "documents", label: t("details.documents") },
                 ]}
             />
-            {shown.length === 0 && !loading && <p className="sm dim">{t("details.noFiles")}</p>}
+            {hasFailed && <ErrorLine error="errors.notLoaded" />}
+            {shown.length === 0 && !hasFailed && !loading && <p className="sm dim">{t("details.noFiles")}</p>}
             <ul className="stack-tight">
                 {shown.map((one) => (
                     <li key={one.eventId}>

@@ -18,6 +18,7 @@ import { useConnectionStatus } from "../state/connection.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { KnockList } from "./KnockList.tsx";
 import { SiteTag } from "../sites/SiteTag.tsx";
+import { ErrorLine } from "../ErrorLine.tsx";
 import "../people/people.css";
 
 interface RowProps {
@@ -67,7 +68,7 @@ export function MembersPage({
     onInvite: () => void;
 }) {
     const t = useTranslation();
-    const { members, loaded } = useStore(store);
+    const { members, loaded, hasFailed } = useStore(store);
     const [words, setWords] = useState("");
     const [shown, setShown] = useState<MembershipTab>("join");
     const deferred = useDeferredValue(words);
@@ -118,8 +119,13 @@ export function MembersPage({
                     {t("details.invite")}
                 </Button>
             </div>
+            {hasFailed && (
+                <div className="pad">
+                    <ErrorLine error="errors.notLoaded" />
+                </div>
+            )}
             <div className="members-list" ref={scroller} aria-busy={!loaded}>
-                {found.length === 0 && loaded && <p className="muted pad">{t("details.nobody")}</p>}
+                {found.length === 0 && loaded && !hasFailed && <p className="muted pad">{t("details.nobody")}</p>}
                 <Virtualizer as="ul" item="li" scrollRef={scroller} itemSize={44}>
                     {found.map((member) => (
                         <MemberRow

@@ -1,10 +1,11 @@
 /** The panel next to a room: details, thread, search or pinned messages. */
 import { Suspense } from "react";
 import { lazy } from "../lazy.tsx";
+import { language } from "../../i18n/i18n.ts";
 import "./roomPanel.css";
 
 const Details = lazy(() => import("./Details.tsx"));
-const RoomSearch = lazy(() => import("../search/RoomSearch.tsx"));
+const RoomSearch = lazy(() => language.loadNamespace("rooms").then(() => import("../search/RoomSearch.tsx")));
 const SidePanel = lazy(() => import("./SidePanel.tsx"));
 
 interface Props {

@@ -26,7 +26,7 @@ export function LeaveDialog({ room, onClose }: { room: RoomDetails; onClose: () 
     const leave = async (): Promise<void> => {
         if (!(await action.run(() => new RoomLeaver(client.sdk).leave(room.id)))) return;
         onClose();
-        router.go({ page: "chats" });
+        router.go({ page: "chats" }, "replace");
     };
     return (
         <Dialog

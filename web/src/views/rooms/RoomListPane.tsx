@@ -35,7 +35,7 @@ const SpaceMenu = lazy(() =>
     })),
 );
 const DueReminders = lazy(() => import("../saved/DueReminders.tsx"));
-const ListResults = lazy(() => import("../search/ListResults.tsx"));
+const ListResults = lazy(() => language.loadNamespace("rooms").then(() => import("../search/ListResults.tsx")));
 const NewConversation = lazy(() => import("./NewConversation.tsx").then((file) => ({ default: file.NewConversation })));
 
 const FILTERS: readonly (readonly [ListFilter, TranslationKey])[] = [

@@ -18,7 +18,7 @@ export function useClasses(): readonly Schemas["ListedClass"][] {
 export function useClassRules(): (rules: Schemas["Class"]) => string {
     const t = useTranslation();
     const language = useLanguage();
-    return ({ lifetime_ms, archive, invitees, residency = [] }) =>
+    return ({ lifetime_ms, archive, invitees, forbids_calls, residency = [] }) =>
         [
             lifetime_ms
                 ? t("classes.lifetime", { time: formatClassLifetime(lifetime_ms, language) })
@@ -26,6 +26,7 @@ export function useClassRules(): (rules: Schemas["Class"]) => string {
             archive && archive !== "none" && t("classes.archived"),
             archive === "supervised" && t("classes.supervised"),
             invitees === "local" && t("classes.local"),
+            forbids_calls && t("classes.noCalls"),
             residency.length > 0 && t("classes.residency", { labels: formatLabels(residency) }),
         ]
             .filter(Boolean)

@@ -1,5 +1,5 @@
 /** What a locked shared computer shows: whose session it is, and nothing of it. */
-import { useEffect, useRef, useState, type FormEvent } from "react";
+import { useEffect, useRef, useState, type FormEvent, type ReactNode } from "react";
 import * as credentials from "../../client/session/credentials.ts";
 import { openVault } from "../../client/session/session.ts";
 import { Button } from "../../design/Button.tsx";
@@ -20,7 +20,7 @@ import { useUnsent } from "../shell/UnsentList.tsx";
 const ATTEMPTS_MAX = 10;
 const ATTEMPTS_ENTRY = "alphorn.unlock-attempts";
 
-export function LockScreen() {
+export function LockScreen({ calls }: { calls: ReactNode }) {
     const t = useTranslation();
     const client = useClient();
     const me = useStore(client.me);
@@ -56,6 +56,7 @@ export function LockScreen() {
     const passkeyId = lock?.passkey?.id;
     return (
         <SignInFrame onSubmit={submit}>
+            {calls}
             <div>
                 <h1>{t("security.screenLocked")}</h1>
                 <p className="muted lead">

@@ -1,4 +1,4 @@
-/** Locks the screen of a shared computer that nobody uses. The client keeps running, so that alerts still ring. */
+/** Locks the screen of a shared computer that nobody uses. The client keeps running, so that alerts and calls still ring. */
 import { Suspense, useEffect, type ReactNode } from "react";
 import { storeSignOutTicket } from "../../client/session/sharedComputer.ts";
 import { fetchSignInOptions } from "../../client/session/signInOptions.ts";
@@ -12,6 +12,7 @@ import { LockScreen } from "./LockScreen.tsx";
 import { activeAt, inCall, lockScreen, recordActivity, screenLocked, unlockScreen } from "../state/screenLockStore.ts";
 
 const LockedAlerts = lazy(() => language.loadNamespace("alerts").then(() => import("../alerts/LockedAlerts.tsx")));
+const CallLayer = lazy(() => language.loadNamespace("calls").then(() => import("../meetings/CallLayer.tsx")));
 
 const CHECK_MS = 1_000;
 const ACTIONS = ["pointerdown", "pointermove", "keydown", "wheel"];
@@ -29,9 +30,16 @@ export default function SharedComputer({ children }: { children: ReactNode }) {
     }, [client]);
     if (locked === null) return null;
     if (!locked) return children;
+
+    const calls = (
+        <ErrorBoundary of="layer">
+            <Suspense fallback={null}>{opened && <CallLayer isLocked />}</Suspense>
+        </ErrorBoundary>
+    );
+
     return (
         <>
-            <LockScreen />
+            <LockScreen calls={calls} />
             <ErrorBoundary of="layer">
                 <Suspense fallback={null}>{opened && <LockedAlerts />}</Suspense>
             </ErrorBoundary>

@@ -17,6 +17,7 @@ import { router } from "../router.ts";
 import { showError } from "../showError.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { useSearch } from "./useSearch.ts";
+import { ErrorLine } from "../ErrorLine.tsx";
 import "../people/people.css";
 import "./search.css";
 
@@ -31,13 +32,14 @@ export default function ListResults({ words, found }: { words: string; found: bo
     const t = useTranslation();
     const client = useClient();
     const rooms = useStore(client.rooms);
-    const { people, searching } = usePeople(words);
+    const { people, searching, hasFailed } = usePeople(words);
     const strangers = people
         .filter((person) => !rooms.some((room) => room.person === person.id && room.membership === "join"))
         .slice(0, PEOPLE_MAX);
     const results = useSearch({ words: words.trim().length < WORDS_MIN ? "" : words, room: null, since: 0 });
     const marked = useMemo(() => searchWords(words), [words]);
     const settled = !searching && (results.query === words || words.trim().length < WORDS_MIN);
+    const isPartial = hasFailed || results.partial;
     const open = (person: string): void =>
         void client.actions.openDirect(person).then((room) => router.go({ page: "chats", room }), showError);
     return (
@@ -52,7 +54,12 @@ export default function ListResults({ words, found }: { words: string; found: bo
             {results.hits.slice(0, MESSAGES_MAX).map((hit) => (
                 <Hit key={hit.id} hit={hit} marked={marked} />
             ))}
-            {settled && !found && strangers.length === 0 && results.hits.length === 0 && (
+            {isPartial && (
+                <div className="people-note">
+                    <ErrorLine error="errors.notLoaded" />
+                </div>
+            )}
+            {settled && !isPartial && !found && strangers.length === 0 && results.hits.length === 0 && (
                 <EmptyState title={t("rooms.noneTitle")}>{t("rooms.noneText")}</EmptyState>
             )}
         </>

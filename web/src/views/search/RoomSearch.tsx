@@ -39,7 +39,7 @@ export default function RoomSearch({ roomId }: { roomId: string }) {
             <div className="room-hits">
                 {found.partial && <p className="sm muted">{t("search.partial")}</p>}
                 <SearchHits hits={found.hits} words={deferred} heads={false} />
-                {found.query !== "" && found.query === words && found.hits.length === 0 && (
+                {found.query !== "" && found.query === words && found.hits.length === 0 && !found.partial && (
                     <EmptyState title={t("search.noneTitle")}>{t("search.noneText")}</EmptyState>
                 )}
                 {room?.encrypted && <IndexCoverage />}

@@ -21,6 +21,7 @@ import { SearchHits } from "./SearchHits.tsx";
 import { IndexCoverage } from "./IndexCoverage.tsx";
 import { SearchField } from "./SearchField.tsx";
 import { useSearch } from "./useSearch.ts";
+import { ErrorLine } from "../ErrorLine.tsx";
 import "../people/people.css";
 import "../roomPanel/roomPanel.css";
 import "./search.css";
@@ -62,7 +63,7 @@ export default function SearchPage() {
     const [senders, setSenders] = useState<readonly string[]>([]);
     const [kinds, setKinds] = useState<readonly HitKind[]>([]);
     const found = useSearch({ words: deferred, room: null, since: periodStart(when) });
-    const matching = usePeople(deferred).people;
+    const { people: matching, hasFailed } = usePeople(deferred);
     const people = deferred.trim() === "" ? [] : matching.slice(0, PEOPLE_MAX);
     const foundRooms = useMemo(() => (deferred.trim() ? rankRooms(rooms, deferred, ROOMS_MAX) : []), [rooms, deferred]);
     const files = found.hits.filter((hit) => hit.kind !== "text" && hit.kind !== "poll");
@@ -154,7 +155,7 @@ export default function SearchPage() {
                                 </ul>
                             )}
                             {found.query === words && isEmpty(tab, shown.length, foundRooms.length, people.length) && (
-                                <EmptyState title={t("search.noneTitle")}>{t("search.noneText")}</EmptyState>
+                                <NoResults isPartial={tab === "people" ? hasFailed : found.partial} />
                             )}
                         </>
                     )}
@@ -183,6 +184,13 @@ export default function SearchPage() {
             </div>
         </main>
     );
+}
+
+function NoResults({ isPartial }: { isPartial: boolean }) {
+    const t = useTranslation();
+    if (isPartial) return <ErrorLine error="errors.notLoaded" />;
+
+    return <EmptyState title={t("search.noneTitle")}>{t("search.noneText")}</EmptyState>;
 }
 
 function isEmpty(tab: Tab, hits: number, rooms: number, people: number): boolean {

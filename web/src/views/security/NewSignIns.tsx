@@ -3,7 +3,7 @@ import type { PasswordProof } from "../../client/session/passwordProof.ts";
 import { MonitorSmartphone } from "lucide-react";
 import { useState } from "react";
 import type { Device } from "../../client/session/devices.ts";
-import { newSignInsOf } from "../../client/session/newSignIns.ts";
+import { newSignInsOf } from "../../client/keyring/newSignIns.ts";
 import { serverNow } from "../../client/serverTime.ts";
 import { Button } from "../../design/Button.tsx";
 import { Dialog } from "../../design/Dialog.tsx";
@@ -16,6 +16,7 @@ import { showError } from "../showError.ts";
 import { Trans } from "../Trans.tsx";
 import { useAsyncAction } from "../useAsyncAction.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
+import { ChangedKeys } from "./ChangedKeys.tsx";
 import { KeyConsent } from "./KeyConsent.tsx";
 
 export default function NewSignIns() {
@@ -42,6 +43,7 @@ export default function NewSignIns() {
     return (
         <>
             <KeyConsent />
+            <ChangedKeys />
             {first && (
                 <section className="bar soft urgent" aria-label={t("security.newSignIn")}>
                     <MonitorSmartphone className="i l" aria-hidden="true" />

@@ -1,5 +1,6 @@
 /** Asks for the password when the server requires it for an action. */
 import { useId, useState, type FormEvent } from "react";
+import { sendingNotice } from "../../client/session/passwordProof.ts";
 import { Button } from "../../design/Button.tsx";
 import { Dialog } from "../../design/Dialog.tsx";
 import { useStore } from "../../design/useStore.ts";
@@ -11,6 +12,7 @@ export function PasswordPrompt() {
     const t = useTranslation();
     const question = useStore(useClient().reauthentication);
     const [password, setPassword] = useState("");
+    const isSent = useStore(sendingNotice) !== null;
     const form = useId();
     if (!question) return null;
     if (question.url) {
@@ -47,13 +49,19 @@ export function PasswordPrompt() {
             footer={
                 <>
                     <Button onClick={question.cancel}>{t("shell.cancel")}</Button>
-                    <Button variant="primary" type="submit" form={form} disabled={password === ""}>
-                        {t("security.confirm")}
+                    <Button
+                        variant="primary"
+                        type={isSent ? "button" : "submit"}
+                        form={form}
+                        onClick={submit}
+                        disabled={password === ""}
+                    >
+                        {t(isSent ? "signin.send" : "security.confirm")}
                     </Button>
                 </>
             }
         >
-            <form id={form} onSubmit={submit} className="stack">
+            <form id={form} onSubmit={isSent ? (event) => event.preventDefault() : submit} className="stack">
                 <p>{t("security.passwordText")}</p>
                 <PasswordField
                     label={t("signin.password")}

@@ -36,7 +36,7 @@ export function RecoveryKeyDialog(props: Props) {
 
 function ShownKeyDialog({ aside, onDone, onLater, onPassphrase }: Props & { onPassphrase: () => void }) {
     const t = useTranslation();
-    const { security } = useClient();
+    const { security, keyring } = useClient();
     const action = useAsyncAction();
     const [key, setKey] = useState<GeneratedKey | null>(null);
     const [typed, setTyped] = useState("");
@@ -48,7 +48,7 @@ function ShownKeyDialog({ aside, onDone, onLater, onPassphrase }: Props & { onPa
     const submit = async (event: FormEvent): Promise<void> => {
         event.preventDefault();
         if (!key || !right) return;
-        if (await action.run(() => security.saveRecoveryKey(key))) {
+        if (await action.run(() => keyring.secretStorage.saveRecoveryKey(key))) {
             toasts.show({ title: t("security.keyKept") });
             onDone();
         }
@@ -108,7 +108,7 @@ function ShownKeyDialog({ aside, onDone, onLater, onPassphrase }: Props & { onPa
 
 function PassphraseDialog({ aside, onDone, onLater, onBack }: Props & { onBack: () => void }) {
     const t = useTranslation();
-    const { security } = useClient();
+    const { security, keyring } = useClient();
     const action = useAsyncAction();
     const [one, setOne] = useState("");
     const [two, setTwo] = useState("");
@@ -117,7 +117,9 @@ function PassphraseDialog({ aside, onDone, onLater, onBack }: Props & { onBack: 
         event.preventDefault();
         if (one.length < PASSPHRASE_MIN) return action.fail("security.passphraseShort");
         if (one !== two) return action.fail("security.passphraseDiffers");
-        if (await action.run(async () => security.saveRecoveryKey(await security.createRecoveryKey(one)))) {
+        if (
+            await action.run(async () => keyring.secretStorage.saveRecoveryKey(await security.createRecoveryKey(one)))
+        ) {
             toasts.show({ title: t("security.passphraseKept") });
             onDone();
         }

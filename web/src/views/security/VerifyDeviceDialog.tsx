@@ -7,6 +7,7 @@ import { Dialog } from "../../design/Dialog.tsx";
 import { Field } from "../../design/Field.tsx";
 import { toasts } from "../../design/Toasts.tsx";
 import { useStore } from "../../design/useStore.ts";
+import { signInUnlocks } from "../../model/keyStatus.ts";
 import { useClient } from "../ClientContext.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { PasswordField } from "../PasswordField.tsx";
@@ -33,7 +34,7 @@ function VerificationMethods({ onDone, onLater, onPage }: Props & { onPage: (pag
     const t = useTranslation();
     const { security, verifications, keyring } = useClient();
     const locks = useStore(keyring.unlocking);
-    const { state, otherDevices, recovery } = useStore(security);
+    const { state, otherDevices, recovery, hasStorage } = useStore(security);
     // A verified device may still lack the key of the backup. The same methods provide it, and nothing has to be reset.
     const confirmed = state === "ready" || state === "no-recovery";
     const action = useAsyncAction({ toast: true });
@@ -45,6 +46,7 @@ function VerificationMethods({ onDone, onLater, onPage }: Props & { onPage: (pag
         if (!passkey) return action.fail("security.passkeyFailed");
         if (await action.run(() => keyring.unlockWith({ passkey }), t("security.deviceDone"))) onDone();
     };
+    const isOnlyInApp = locks.canAddPassword && !signInUnlocks(locks) && otherDevices > 0;
     const isForgotten = locks.wasForgotten && !confirmed;
     const offersPassword = locks.password && !confirmed && !isForgotten;
     const byPassword = locks.password && !confirmed && (
@@ -70,7 +72,9 @@ function VerificationMethods({ onDone, onLater, onPage }: Props & { onPage: (pag
                         ? "security.openKeptText"
                         : locks.passwordChanged
                           ? "security.deviceTextChanged"
-                          : "security.deviceText",
+                          : isOnlyInApp
+                            ? "security.deviceTextApp"
+                            : "security.deviceText",
                 )}
             </p>
             <div className="ways">
@@ -94,9 +98,9 @@ function VerificationMethods({ onDone, onLater, onPage }: Props & { onPage: (pag
                         </span>
                     </Button>
                 )}
-                {recovery && (
+                {hasStorage && (
                     <Button
-                        variant={otherDevices > 0 || offersPassword ? "default" : "primary"}
+                        variant={otherDevices > 0 || offersPassword || !recovery ? "default" : "primary"}
                         onClick={() => onPage("key")}
                     >
                         <KeyRound className="i l" aria-hidden="true" />
@@ -182,7 +186,7 @@ function UnlockWithPassword({ onDone, onBack }: Props & { onBack: () => void }) 
 
 function UnlockWithKey({ onDone, onBack }: Props & { onBack: () => void }) {
     const t = useTranslation();
-    const { security } = useClient();
+    const { security, keyring } = useClient();
     const { passphrase } = useStore(security);
     const action = useAsyncAction();
     const [text, setText] = useState("");
@@ -193,7 +197,7 @@ function UnlockWithKey({ onDone, onBack }: Props & { onBack: () => void }) {
         let opens = false;
         if (
             await action.run(async () => {
-                opens = await security.unlockWithKey(text);
+                opens = await keyring.secretStorage.unlockWithKey(text);
             })
         ) {
             toasts.show({

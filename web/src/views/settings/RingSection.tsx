@@ -1,5 +1,5 @@
 /** "Does this device ring?": the devices that receive notifications, a test, and how to set up each kind of device. */
-import { useCallback, useEffect, useMemo, useState } from "react";
+import { useCallback, useMemo, useState } from "react";
 import {
     type PushDevice,
     type PushDevices,
@@ -14,6 +14,8 @@ import { useStore } from "../../design/useStore.ts";
 import type { TranslationKey } from "../../i18n/i18n.ts";
 import { dateAndTime } from "../../model/time.ts";
 import { useClient } from "../ClientContext.ts";
+import type { AlphornClient } from "../../client/client.ts";
+import { useServerData, type ServerData } from "../data/useServerData.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { Link } from "../Link.tsx";
 import { permission, requestPermission } from "../notifications/permission.ts";
@@ -27,34 +29,37 @@ const REFRESH_MS = 3_000;
 const IS_IPHONE =
     /iPhone|iPad/.test(navigator.userAgent) || (/Macintosh/.test(navigator.userAgent) && navigator.maxTouchPoints > 1);
 
-function usePushDevices(): PushDevices | null {
-    const { sdk } = useClient();
-    const [value, setValue] = useState<PushDevices | null>(null);
-    useEffect(() => {
-        const load = (): void =>
-            void pushApi(sdk)
-                .devices()
-                .then(setValue, () => undefined);
-        load();
-        const timer = setInterval(() => document.hidden || load(), REFRESH_MS);
-        return () => clearInterval(timer);
-    }, [sdk]);
-    return value;
+const apiOf = ({ sdk }: AlphornClient): ReturnType<typeof pushApi> => pushApi(sdk);
+
+function usePushDevices(): ServerData<PushDevices> {
+    return useServerData(apiOf, "devices", (api) => api.devices(), REFRESH_MS);
 }
 
 export function RingSection() {
     const t = useTranslation();
-    const value = usePushDevices();
+    const { value, error } = usePushDevices();
     const iPhone = <IPhone />;
     return (
         <>
             <ThisBrowser />
             {IS_IPHONE && iPhone}
-            <DeviceList devices={value?.devices} />
+            <DeviceList value={value} error={error} />
             <Link to={{ page: "alerts", section: "computers" }}>{t("notifications.desktop")}</Link>
             <Android address={value?.server_url ?? location.origin} />
             <LoudAlerts exists={value?.devices.some((one) => one.way === "alert_topic") ?? false} />
             {!IS_IPHONE && iPhone}
+        </>
+    );
+}
+
+/** The last step of adding a phone, on the computer. */
+export function PhoneRinging({ isApp }: { isApp: boolean }) {
+    const { value, error } = usePushDevices();
+    return (
+        <>
+            <DeviceList value={value} error={error} />
+            {isApp && <Android address={value?.server_url ?? location.origin} />}
+            <IPhone />
         </>
     );
 }
@@ -104,7 +109,8 @@ function stateOf({ active, connected }: PushDevice): [tone: string, text: Transl
     return connected ? ["ok", "notifications.connected"] : ["urgent", "notifications.disconnected"];
 }
 
-function DeviceList({ devices }: { devices: readonly PushDevice[] | undefined }) {
+function DeviceList({ value, error }: Pick<ServerData<PushDevices>, "value" | "error">) {
+    const devices = value?.devices;
     const t = useTranslation();
     const language = useLanguage();
     const { sdk } = useClient();
@@ -117,6 +123,7 @@ function DeviceList({ devices }: { devices: readonly PushDevice[] | undefined })
     return (
         <section>
             <h3>{t("notifications.ringing")}</h3>
+            <ErrorLine error={error} />
             {devices?.length === 0 && <p className="hint">{t("notifications.nothingRings")}</p>}
             {devices && devices.length > 0 && (
                 <ul className="devices">

@@ -10,6 +10,7 @@ import {
     FolderSearch,
     KeyRound,
     Palette,
+    Smartphone,
     User,
     UserCog,
 } from "lucide-react";
@@ -29,6 +30,7 @@ import { DevicesSection } from "./DevicesSection.tsx";
 import { KeysSection } from "./KeysSection.tsx";
 import { OwnStatus } from "./OwnStatus.tsx";
 import { NotificationSection } from "./NotificationSection.tsx";
+import { PhoneSection } from "./PhoneSection.tsx";
 import { ProfileSection } from "./ProfileSection.tsx";
 import { RingSection } from "./RingSection.tsx";
 import "./settings.css";
@@ -48,6 +50,7 @@ const SECTIONS: { id: string; name: TranslationKey; icon: ReactNode; body: () =>
         icon: <Bell {...ICON} />,
         body: () => <NotificationSection />,
     },
+    { id: "phone", name: "shell.addPhone", icon: <Smartphone {...ICON} />, body: () => <PhoneSection /> },
     { id: "ring", name: "notifications.ring", icon: <BellRing {...ICON} />, body: () => <RingSection /> },
     {
         id: "security",

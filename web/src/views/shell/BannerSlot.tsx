@@ -10,6 +10,7 @@ import { useStore } from "../../design/useStore.ts";
 import { language } from "../../i18n/i18n.ts";
 import { useClient } from "../ClientContext.ts";
 import { ErrorBoundary } from "../ErrorBoundary.tsx";
+import { Link } from "../Link.tsx";
 import { lazy } from "../lazy.tsx";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { banner, type Banner } from "../state/bannerStore.ts";
@@ -23,6 +24,10 @@ import { useSoundBanner } from "./useSoundBanner.tsx";
 const NewSignIns = lazy(() => language.loadNamespace("keys").then(() => import("../security/NewSignIns.tsx")));
 
 const MovedBar = lazy(() => language.loadNamespace("keys").then(() => import("../move/MovedBar.tsx")));
+
+const OfflineBars = lazy(() =>
+    language.loadNamespace("alerts").then(() => import("../alerts/offline/OfflineBars.tsx")),
+);
 
 export function BannerSlot() {
     const { sdk } = useClient();
@@ -44,6 +49,9 @@ export function BannerSlot() {
     return (
         <div className="slot">
             <CriticalMessages />
+            <ErrorBoundary of="layer">
+                <Suspense fallback={null}>{opened && <OfflineBars />}</Suspense>
+            </ErrorBoundary>
             <div role="alert">
                 <ErrorBoundary of="layer">
                     <Suspense fallback={null}>{opened && <NewSignIns />}</Suspense>
@@ -86,7 +94,12 @@ function useNoticeBanner(notice: Notice | null): Banner | null {
                 icon: <Unplug className="i l" aria-hidden="true" />,
                 text: bannerText(
                     t("link.offline", { time: time(notice.since) }),
-                    notice.waiting > 0 ? t("link.youCanWaiting", { count: notice.waiting }) : t("link.youCan"),
+                    <>
+                        {notice.waiting > 0 ? t("link.youCanWaiting", { count: notice.waiting }) : t("link.youCan")}{" "}
+                        <Link to={{ page: "alerts", section: "folder" }} className="bar-link">
+                            {t("link.folder")}
+                        </Link>
+                    </>,
                 ),
                 action: (
                     <>

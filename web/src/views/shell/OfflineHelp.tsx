@@ -1,13 +1,10 @@
 /** Explains what works while no node answers. */
 import { Check, Minus, X } from "lucide-react";
-import { useEffect, useState } from "react";
 import { Button, IconButton } from "../../design/Button.tsx";
-import { useMedia } from "../../design/useMedia.ts";
 import type { TranslationKey } from "../../i18n/i18n.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { EmergencyContacts } from "./EmergencyContacts.tsx";
-import { useConnectionStatus, useContinuity } from "../state/connection.ts";
-import { organisation } from "./organisationStore.ts";
+import { useContinuity } from "../state/connection.ts";
 
 const AVAILABLE_OFFLINE: readonly TranslationKey[] = [
     "link.worksRead",
@@ -17,20 +14,7 @@ const AVAILABLE_OFFLINE: readonly TranslationKey[] = [
 ];
 const UNAVAILABLE_OFFLINE: readonly TranslationKey[] = ["link.worksCalls", "link.worksPresence"];
 
-/** Opens automatically on large screens, and closes when a node answers. */
-export function useOfflineHelp(): { shown: boolean; close: () => void } {
-    const { state } = useConnectionStatus();
-    const roomy = useMedia("(min-width: 1280px)");
-    const [closed, setClosed] = useState(false);
-    useEffect(() => {
-        if (state !== "offline") setClosed(false);
-        // Loads the emergency contacts while that is possible.
-        if (state === "ok") void organisation.load();
-    }, [state]);
-    return { shown: roomy && state === "offline" && !closed, close: () => setClosed(true) };
-}
-
-export function OfflineHelp({ onClose }: { onClose: () => void }) {
+export default function OfflineHelp({ onClose }: { onClose: () => void }) {
     const t = useTranslation();
     const continuity = useContinuity();
     return (

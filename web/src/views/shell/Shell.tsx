@@ -25,7 +25,7 @@ import { useAdministratorCheck } from "./useAdministrator.ts";
 import { useKeyboardShortcuts } from "./useKeyboardShortcuts.ts";
 import { useSearchIndex } from "./useSearchIndex.ts";
 import { Title } from "./Title.tsx";
-import { OfflineHelp, useOfflineHelp } from "./OfflineHelp.tsx";
+import { OfflineHelp, useOfflineHelp } from "./useOfflineHelp.ts";
 import { Welcome } from "./Welcome.tsx";
 import { lazy } from "../lazy.tsx";
 import { logged } from "../../model/failureLog.ts";
@@ -42,10 +42,10 @@ const RoomPane = lazy(() => import("../room/RoomPane.tsx").then((file) => ({ def
 // Loaded while the room list is read.
 RoomPane.preload().catch(logged("Shell"));
 const RoomPanel = lazy(() => import("../roomPanel/RoomPanel.tsx"));
-const Explore = lazy(() => import("../spaces/Explore.tsx"));
-const SearchPage = lazy(() => import("../search/SearchPage.tsx"));
+const Explore = lazy(() => language.loadNamespace("rooms").then(() => import("../spaces/Explore.tsx")));
+const SearchPage = lazy(() => language.loadNamespace("rooms").then(() => import("../search/SearchPage.tsx")));
 const SavedPage = lazy(() => import("../saved/SavedPage.tsx"));
-const SpacePage = lazy(() => import("../spaces/SpacePage.tsx"));
+const SpacePage = lazy(() => language.loadNamespace("rooms").then(() => import("../spaces/SpacePage.tsx")));
 const Settings = lazy(() => language.loadNamespace("keys").then(() => import("../settings/Settings.tsx")));
 const Admin = lazy(() =>
     Promise.all([import("../admin/Admin.tsx"), language.loadNamespace("admin")]).then(([file]) => file),
@@ -197,7 +197,7 @@ export default function Shell() {
                     </Suspense>
                 </ErrorBoundary>
             )}
-            {stillHere && <OfflineHelp onClose={still.close} />}
+            <Layer>{stillHere && <OfflineHelp onClose={still.close} />}</Layer>
             {phone && !room && !view && <TabBar route={route} />}
             <Layer>
                 <OverlayHost />

@@ -11,6 +11,7 @@ export function useUnsent(): ReturnType<AlphornClient["unsent"]> {
     const client = useClient();
     useStore(client.outbox);
     useStore(client.drafts.leaving);
+    useStore(client.unsentActions);
     return client.unsent();
 }
 

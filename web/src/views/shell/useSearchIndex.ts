@@ -1,6 +1,7 @@
 /** Starts to index messages after everything else has been loaded. */
 import { useEffect } from "react";
 import { useStore } from "../../design/useStore.ts";
+import { logged } from "../../model/failureLog.ts";
 import { useClient } from "../ClientContext.ts";
 
 const QUIET_MS = 8000;
@@ -12,8 +13,9 @@ export function useSearchIndex(): void {
         if (!synced) return;
         const timer = setTimeout(
             () =>
-                void import("../../client/search/messageSearch.ts").then(({ messageSearchOf }) =>
-                    messageSearchOf(client),
+                void import("../../client/search/messageSearch.ts").then(
+                    ({ messageSearchOf }) => messageSearchOf(client),
+                    logged("searchIndex"),
                 ),
             QUIET_MS,
         );

@@ -1,5 +1,6 @@
 /** The background of the sign-in page. It is computed, and loaded after the form. */
 import { useEffect, useState } from "react";
+import { logged } from "../../model/failureLog.ts";
 
 interface Contours {
     thin: string;
@@ -10,7 +11,7 @@ export function ContourMap() {
     const [lines, setLines] = useState<Contours | null>(null);
     useEffect(() => {
         if (!matchMedia("(min-width: 761px)").matches) return;
-        void import("./contours.json").then((file) => setLines(file.default));
+        void import("./contours.json").then((file) => setLines(file.default), logged("contours"));
     }, []);
     return (
         <svg className="map" viewBox="0 0 1080 1080" preserveAspectRatio="xMidYMid slice" aria-hidden="true">

@@ -1,5 +1,4 @@
 /** Signs in with a password, or leads to an identity provider or the sign-in page of the server. */
-import { announce, fetchPasswordMethod } from "../../client/session/passwordProof.ts";
 import { useEffect, useState, type FormEvent } from "react";
 import { MovedFailure } from "../../client/failures.ts";
 import { goToSignInPage } from "../../client/session/oauth.ts";
@@ -28,14 +27,21 @@ import { ResetPassword } from "./ResetPassword.tsx";
 import { useSignInOptions } from "./useSignInOptions.ts";
 
 type Page =
-    { kind: "sign-in" } | { kind: "ask-code" } | { kind: "meeting" } | { kind: "phone"; shared: boolean } | InviteLink;
+    | { kind: "sign-in" }
+    | { kind: "ask-code" }
+    | { kind: "meeting" }
+    | { kind: "scanned" }
+    | { kind: "phone"; shared: boolean }
+    | InviteLink;
 
 const PhoneSignIn = lazy(() => import("./PhoneSignIn.tsx"));
+const ScannedSignIn = lazy(() => language.loadNamespace("keys").then(() => import("./ScannedSignIn.tsx")));
 const GuestPage = lazy(() => language.loadNamespace("calls").then(() => import("../meetings/GuestPage.tsx")));
 
 /** The server's sign-in page leads to `/#/phone`. */
 function firstPage(): Page {
     if (location.hash === "#/phone") return { kind: "phone", shared: isSharedComputer() };
+    if (location.hash.startsWith("#/add/")) return { kind: "scanned" };
     if (location.hash.startsWith("#/meet/")) return { kind: "meeting" };
     return parseInviteLink(location.hash) ?? { kind: "sign-in" };
 }
@@ -63,6 +69,7 @@ export default function SignIn({ ended, again }: { ended: boolean; again?: Sessi
     // The link stays in the address bar, and is opened after the sign-in.
     if (page.kind === "meeting") return <GuestPage key={location.hash} onSignIn={() => setPage({ kind: "sign-in" })} />;
     if (page.kind === "sign-in" || again) return <PasswordForm ended={ended} again={again} onPage={go} />;
+    if (page.kind === "scanned") return <ScannedSignIn key={location.hash} onBack={() => go({ kind: "sign-in" })} />;
     if (page.kind === "phone") return <PhoneSignIn shared={page.shared} onBack={() => go({ kind: "sign-in" })} />;
     return (
         <Register
@@ -73,19 +80,10 @@ export default function SignIn({ ended, again }: { ended: boolean; again?: Sessi
     );
 }
 
-/** Then the sign-in need not wait for the notice to be read. It asks again, and reports a failure. */
-function warnEarly(user: string): void {
-    if (user)
-        fetchPasswordMethod(user).then(
-            ({ reason }) => announce(reason),
-            () => undefined,
-        );
-}
-
 function PasswordForm({ ended, again, onPage }: { ended: boolean; again?: Session; onPage: (page: Page) => void }) {
     const t = useTranslation();
     const action = useAsyncAction();
-    const { name } = useStore(organisation);
+    const { name, emergencyPhone } = useStore(organisation);
     const options = useSignInOptions();
     const leaving = useAsyncAction();
     const [home, setHome] = useState<MovedFailure["home"] | null>(null);
@@ -123,6 +121,13 @@ function PasswordForm({ ended, again, onPage }: { ended: boolean; again?: Sessio
                 {!name && <p className="muted lead">{t("signin.lead")}</p>}
             </div>
             {ended && <p className="notice urgent">{t(again ? "signin.endedForNow" : "signin.ended")}</p>}
+            {ended && app.hasUnsentAnswer && (
+                <p className="notice urgent" role="alert">
+                    <span>
+                        {t("signin.unsentAnswer")} {emergencyPhone && <Contact of={emergencyPhone} />}
+                    </span>
+                </p>
+            )}
             {ended && app.lostMessages > 0 && (
                 <p className="notice urgent">{t("signin.lost", { number: app.lostMessages })}</p>
             )}
@@ -156,9 +161,6 @@ function PasswordForm({ ended, again, onPage }: { ended: boolean; again?: Sessio
                     name="password"
                     autoComplete="current-password"
                     autoFocus={again !== undefined}
-                    onFocus={({ target }) =>
-                        warnEarly(again?.userId ?? String(new FormData(target.form ?? undefined).get("user")))
-                    }
                     error={action.error && t(action.error)}
                 />
             )}

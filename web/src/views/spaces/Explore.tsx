@@ -20,7 +20,7 @@ import { useTranslation } from "../useTranslation.ts";
 import { openRoomOrSpace, RoomPreviewRow } from "./RoomPreviewRow.tsx";
 import { matrixLinkRoute, parseMatrixLink } from "../../model/permalink.ts";
 import { router } from "../router.ts";
-import { logged } from "../../model/failureLog.ts";
+import { showError } from "../showError.ts";
 import "../people/people.css";
 import "./spaces.css";
 import "../roomPanel/roomPanel.css";
@@ -62,7 +62,7 @@ export default function Explore() {
     }, [directory, words, kind]);
     const more = async (): Promise<void> => {
         if (!found.next) return;
-        const page = await directory.search(words.trim(), kind === "spaces", found.next).catch(logged("Explore", null));
+        const page = await directory.search(words.trim(), kind === "spaces", found.next).catch(showError);
         if (page)
             setFound({
                 ...found,
@@ -107,40 +107,40 @@ export default function Explore() {
                             name="explore"
                             data-first
                             value={words}
-                            placeholder={t("spaces.find")}
-                            aria-label={t("spaces.find")}
+                            placeholder={t("explore.find")}
+                            aria-label={t("explore.find")}
                             onChange={(event) => setWords(event.target.value)}
                             onKeyDown={(event) => event.key === "Enter" && void byAddress()}
                         />
                     </label>
-                    <p className="hint">{t("spaces.findHint")}</p>
+                    <p className="hint">{t("explore.findHint")}</p>
                 </div>
                 <Segmented
                     label={t("spaces.explore")}
                     value={kind}
                     onChange={setKind}
                     options={[
-                        { value: "rooms", label: t("spaces.rooms") },
-                        { value: "spaces", label: t("spaces.spaces") },
+                        { value: "rooms", label: t("explore.rooms") },
+                        { value: "spaces", label: t("explore.spaces") },
                     ]}
                 />
                 {(link?.room || ALIAS.test(words.trim())) && (
                     <div>
                         <Button variant="primary" disabled={action.busy} onClick={() => void byAddress()}>
-                            {t(link ? "spaces.open" : "spaces.join")}
+                            {t(link ? "explore.open" : "explore.join")}
                         </Button>
                     </div>
                 )}
                 <ErrorLine error={action.error} />
                 {others.length > 0 && (
                     <section className="stack">
-                        <h3>{t("spaces.requests")}</h3>
+                        <h3>{t("explore.requests")}</h3>
                         {others.map((one) => (
                             <div key={one.id} className="seen">
                                 <MxcAvatar id={one.id} name={one.name} mxc={one.avatar} kind="room" size="l" />
                                 <Name of={one.name} className="b" />
                                 <Button onClick={() => void action.run(() => directory.cancelKnock(one.id))}>
-                                    {t("spaces.withdraw")}
+                                    {t("explore.withdraw")}
                                 </Button>
                             </div>
                         ))}
@@ -148,11 +148,11 @@ export default function Explore() {
                 )}
                 {found.error && (
                     <p className="muted">
-                        {found.error === "address" ? t("spaces.unknownAddress") : t(errorMessage(found.error))}
+                        {found.error === "address" ? t("explore.unknownAddress") : t(errorMessage(found.error))}
                     </p>
                 )}
                 {found.asked !== null && !found.error && found.rooms.length === 0 && (
-                    <EmptyState title={t("spaces.noneTitle")}>{t("spaces.noneText")}</EmptyState>
+                    <EmptyState title={t("explore.noneTitle")}>{t("explore.noneText")}</EmptyState>
                 )}
                 <ul className="seen-list">
                     {found.rooms.map((room) => (
@@ -163,7 +163,7 @@ export default function Explore() {
                 </ul>
                 {found.next && (
                     <div>
-                        <Button onClick={() => void more()}>{t("spaces.more")}</Button>
+                        <Button onClick={() => void more()}>{t("explore.more")}</Button>
                     </div>
                 )}
             </div>

@@ -40,7 +40,7 @@ export default function NotJoined({ roomId, event }: { roomId: string; event?: s
             (error: unknown) => {
                 if (!here) return;
                 setRoom(null);
-                if (isRemoteFailure(error)) setFailure(toFailure(error).kind);
+                if (isRemoteFailure(error) || toFailure(error).kind === "offline") setFailure(toFailure(error).kind);
             },
         );
         return () => {
@@ -66,7 +66,7 @@ export default function NotJoined({ roomId, event }: { roomId: string; event?: s
         if (isFederated && via.length > 0 && !failure) return <RemoteRoom roomId={roomId} via={via} />;
         return (
             <EmptyState
-                title={t("timeline.noRoom")}
+                title={t(failure === "offline" ? "shell.partFailed" : "timeline.noRoom")}
                 action={<Button onClick={() => router.go({ page: "chats" })}>{t("timeline.toList")}</Button>}
             >
                 {t(failure ? errorMessage(failure) : "timeline.noRoomText")}
@@ -96,7 +96,7 @@ function RemoteRoom({ roomId, via }: { roomId: string; via: readonly string[] })
                 title={t("sites.remoteRoom")}
                 action={
                     <Button variant="primary" disabled={action.busy} onClick={() => void action.run(join)}>
-                        {t("spaces.join")}
+                        {t("explore.join")}
                     </Button>
                 }
             >
@@ -108,10 +108,10 @@ function RemoteRoom({ roomId, via }: { roomId: string; via: readonly string[] })
 }
 
 const REMOVAL_TEXTS = {
-    closed: "spaces.roomClosed",
-    group: "spaces.roomOfGroup",
-    removed: "spaces.roomRemoved",
-    banned: "spaces.roomBanned",
+    closed: "explore.roomClosed",
+    group: "explore.roomOfGroup",
+    removed: "explore.roomRemoved",
+    banned: "explore.roomBanned",
 } as const;
 
 function RemovalText({ parted: { room, how, by, reason } }: { parted: RoomRemoval }) {
@@ -122,10 +122,10 @@ function RemovalText({ parted: { room, how, by, reason } }: { parted: RoomRemova
             action={<Button onClick={() => router.go({ page: "chats" })}>{t("timeline.toList")}</Button>}
         >
             {how === "closed" || how === "group" ? (
-                t(how === "closed" ? "spaces.roomClosedText" : "spaces.roomOfGroupText")
+                t(how === "closed" ? "explore.roomClosedText" : "explore.roomOfGroupText")
             ) : (
                 <Trans
-                    of={reason ? "spaces.partedWhy" : "spaces.partedBy"}
+                    of={reason ? "explore.partedWhy" : "explore.partedBy"}
                     who={<Name of={by} />}
                     reason={<Name of={reason} />}
                 />

@@ -39,20 +39,20 @@ export function RoomPreviewRow({ room, knocked, onRemove }: Props) {
         if (await action.run(() => directory.join(room.id, room.via))) openRoomOrSpace(room);
     };
     const act = (): React.ReactNode => {
-        if (joined) return <Button onClick={() => openRoomOrSpace(room)}>{t("spaces.open")}</Button>;
+        if (joined) return <Button onClick={() => openRoomOrSpace(room)}>{t("explore.open")}</Button>;
         if (knocked)
             return (
                 <Button onClick={() => void action.run(() => directory.cancelKnock(room.id))}>
-                    {t("spaces.withdraw")}
+                    {t("explore.withdraw")}
                 </Button>
             );
         if (room.joinRule === "knock" || room.joinRule === "knock_restricted")
-            return <Button onClick={() => setAsking(true)}>{t("spaces.ask")}</Button>;
+            return <Button onClick={() => setAsking(true)}>{t("explore.ask")}</Button>;
         if (room.joinRule === "invite" || room.joinRule === "private")
-            return <span className="sm dim">{t("spaces.inviteOnly")}</span>;
+            return <span className="sm dim">{t("explore.inviteOnly")}</span>;
         return (
             <Button variant="primary" disabled={action.busy} onClick={() => void join()}>
-                {t("spaces.join")}
+                {t("explore.join")}
             </Button>
         );
     };
@@ -62,9 +62,9 @@ export function RoomPreviewRow({ room, knocked, onRemove }: Props) {
             <span className="seen-text">
                 <span className="row wrap">
                     <Name of={room.name} className="b" />
-                    {room.isSpace && <span className="tag">{t("spaces.space")}</span>}
-                    {room.suggested && <span className="tag">{t("spaces.suggested")}</span>}
-                    <span className="sm dim">{t("spaces.people", { count: room.members })}</span>
+                    {room.isSpace && <span className="tag">{t("explore.space")}</span>}
+                    {room.suggested && <span className="tag">{t("explore.suggested")}</span>}
+                    <span className="sm dim">{t("explore.people", { count: room.members })}</span>
                 </span>
                 {room.alias && <span className="xs dim ell">{room.alias}</span>}
                 {room.topic && (
@@ -72,14 +72,14 @@ export function RoomPreviewRow({ room, knocked, onRemove }: Props) {
                         <bdi>{room.topic}</bdi>
                     </span>
                 )}
-                {knocked && <span className="sm">{t("spaces.asked")}</span>}
+                {knocked && <span className="sm">{t("explore.asked")}</span>}
                 {room.worldReadable && !joined && !inside && (
                     <button
                         type="button"
                         className="as-link sm"
                         onClick={() => void action.run(async () => setInside(await directory.previewMessages(room.id)))}
                     >
-                        {t("spaces.look")}
+                        {t("explore.look")}
                     </button>
                 )}
                 {inside && <PreviewMessages glimpses={inside} />}
@@ -88,7 +88,7 @@ export function RoomPreviewRow({ room, knocked, onRemove }: Props) {
             <span className="row tight">
                 {act()}
                 {onRemove && (
-                    <IconButton label={t("spaces.remove")} onClick={onRemove}>
+                    <IconButton label={t("explore.remove")} onClick={onRemove}>
                         <X className="i" aria-hidden="true" />
                     </IconButton>
                 )}
@@ -101,7 +101,7 @@ export function RoomPreviewRow({ room, knocked, onRemove }: Props) {
 function PreviewMessages({ glimpses }: { glimpses: readonly PreviewMessage[] }) {
     const t = useTranslation();
     const language = useLanguage();
-    if (glimpses.length === 0) return <span className="sm dim">{t("spaces.lookEmpty")}</span>;
+    if (glimpses.length === 0) return <span className="sm dim">{t("explore.lookEmpty")}</span>;
     return (
         <ul className="card seen-inside sm">
             {glimpses.map((one) => (
@@ -120,25 +120,25 @@ function KnockDialog({ room, onClose }: { room: RoomPreview; onClose: () => void
     const action = useAsyncAction({ toast: true });
     const [reason, setReason] = useState("");
     const ask = async (): Promise<void> => {
-        if (await action.run(() => new Directory(client.sdk).knock(room.id, reason, room.via), t("spaces.askSent")))
+        if (await action.run(() => new Directory(client.sdk).knock(room.id, reason, room.via), t("explore.askSent")))
             onClose();
     };
     return (
         <Dialog
-            title={t("spaces.askTitle", { name: `\u2068${room.name}\u2069` })}
+            title={t("explore.askTitle", { name: `\u2068${room.name}\u2069` })}
             closeLabel={t("shell.close")}
             onClose={onClose}
             footer={
                 <>
                     <Button onClick={onClose}>{t("shell.cancel")}</Button>
                     <Button variant="primary" disabled={action.busy} onClick={() => void ask()}>
-                        {t("spaces.ask")}
+                        {t("explore.ask")}
                     </Button>
                 </>
             }
         >
             <Field
-                label={t("spaces.askReason")}
+                label={t("explore.askReason")}
                 name="reason"
                 value={reason}
                 maxLength={300}

@@ -35,6 +35,7 @@ export default function SpacePage({ spaceId }: { spaceId: string }) {
     const knocks = useStore(useMemo(() => new OwnKnocks(client.sdk), [client]));
     const action = useAsyncAction();
     const [rooms, setRooms] = useState<readonly RoomPreview[] | null>(null);
+    const [hasFailed, setFailed] = useState(false);
     const [next, setNext] = useState<string | null>(null);
     const [dialog, setDialog] = useState<"add" | "invite" | "leave" | null>(null);
     const { run } = action;
@@ -48,7 +49,8 @@ export default function SpacePage({ spaceId }: { spaceId: string }) {
     );
     useEffect(() => {
         setRooms(null);
-        load().catch(() => setRooms([]));
+        setFailed(false);
+        load().catch(() => setFailed(true));
     }, [load]);
     const mayAdd = space !== null && isAllowed(space.powerLevels, client.session.userId, "children");
     return (
@@ -59,7 +61,7 @@ export default function SpacePage({ spaceId }: { spaceId: string }) {
                         <ChevronLeft className="i" aria-hidden="true" />
                     </Link>
                 )}
-                <h2 className="grow ell">{space ? <Name of={space.name} /> : t("spaces.space")}</h2>
+                <h2 className="grow ell">{space ? <Name of={space.name} /> : t("explore.space")}</h2>
             </header>
             <div className="page explore">
                 {space && (
@@ -69,7 +71,7 @@ export default function SpacePage({ spaceId }: { spaceId: string }) {
                             <h3>
                                 <Name of={space.name} />
                             </h3>
-                            <p className="sm dim">{t("spaces.people", { count: space.members })}</p>
+                            <p className="sm dim">{t("explore.people", { count: space.members })}</p>
                             {space.topic && (
                                 <p className="sm muted">
                                     <bdi>{space.topic}</bdi>
@@ -83,25 +85,26 @@ export default function SpacePage({ spaceId }: { spaceId: string }) {
                         {mayAdd && (
                             <Button onClick={() => setDialog("add")}>
                                 <Plus className="i" aria-hidden="true" />
-                                {t("spaces.add")}
+                                {t("explore.add")}
                             </Button>
                         )}
                         <Button onClick={() => setDialog("invite")}>
                             <UserPlus className="i" aria-hidden="true" />
-                            {t("spaces.invite")}
+                            {t("explore.invite")}
                         </Button>
                         <Button onClick={() => openRoomSettings.set({ roomId: spaceId, what: "settings" })}>
                             <Gear className="i" aria-hidden="true" />
-                            {t("spaces.settings")}
+                            {t("explore.settings")}
                         </Button>
                         <Button variant="plain" onClick={() => setDialog("leave")}>
-                            {t("spaces.leave")}
+                            {t("explore.leave")}
                         </Button>
                     </div>
                 )}
                 <ErrorLine error={action.error} />
-                {rooms?.length === 0 && <EmptyState title={t("spaces.empty")}>{t("spaces.emptyText")}</EmptyState>}
-                <ul className="seen-list" aria-busy={rooms === null}>
+                {hasFailed && !rooms && <ErrorLine error="errors.notLoaded" />}
+                {rooms?.length === 0 && <EmptyState title={t("explore.empty")}>{t("explore.emptyText")}</EmptyState>}
+                <ul className="seen-list" aria-busy={rooms === null && !hasFailed}>
                     {rooms?.map((room) => (
                         <li key={room.id}>
                             <RoomPreviewRow
@@ -122,7 +125,7 @@ export default function SpacePage({ spaceId }: { spaceId: string }) {
                 </ul>
                 {next && (
                     <div>
-                        <Button onClick={() => void run(() => load(next))}>{t("spaces.more")}</Button>
+                        <Button onClick={() => void run(() => load(next))}>{t("explore.more")}</Button>
                     </div>
                 )}
             </div>
@@ -169,19 +172,19 @@ function AddRooms({
     };
     return (
         <Dialog
-            title={t("spaces.add")}
+            title={t("explore.add")}
             closeLabel={t("shell.close")}
             onClose={onClose}
             footer={
                 <>
                     <Button onClick={onClose}>{t("shell.cancel")}</Button>
                     <Button variant="primary" disabled={action.busy || chosen.length === 0} onClick={() => void add()}>
-                        {t("spaces.addAct")}
+                        {t("explore.addAct")}
                     </Button>
                 </>
             }
         >
-            {offered.length === 0 && <p className="muted">{t("spaces.addNone")}</p>}
+            {offered.length === 0 && <p className="muted">{t("explore.addNone")}</p>}
             <ul className="stack">
                 {offered.slice(0, 300).map((room) => (
                     <li key={room.id}>

@@ -1,9 +1,10 @@
 /** Images and videos. Their space is reserved, and filled with a blurred preview until they are loaded. */
-import { decode } from "blurhash";
 import { Play } from "lucide-react";
 import { useEffect, useRef, useState } from "react";
 import type { FileInfo, MessageItem } from "../../model/timeline.ts";
 import { displaySize, formatDuration, canShowAs } from "../../model/files.ts";
+import { logged } from "../../model/failureLog.ts";
+import { loadWithRetry } from "../../model/loadWithRetry.ts";
 import { PHONE, useMedia } from "../../design/useMedia.ts";
 import { useRoomId } from "../state/RoomIdContext.ts";
 import { useTranslation } from "../useTranslation.ts";
@@ -20,16 +21,18 @@ const LARGEST_SHOWN_BYTES = 30_000_000;
 function Blur({ hash }: { hash: string }) {
     const canvas = useRef<HTMLCanvasElement>(null);
     useEffect(() => {
-        try {
+        const draw = async (): Promise<void> => {
+            const { decode } = await loadWithRetry(() => import("blurhash"));
             const pixels = decode(hash, 32, 32);
             const context = canvas.current?.getContext("2d");
             const data = context?.createImageData(32, 32);
             if (!context || !data) return;
             data.data.set(pixels);
             context.putImageData(data, 0, 0);
-        } catch {
-            // An invalid hash leaves the box empty.
-        }
+        };
+
+        // An invalid hash leaves the box empty.
+        draw().catch(logged("ImageMessage"));
     }, [hash]);
     return <canvas ref={canvas} width={32} height={32} aria-hidden="true" />;
 }

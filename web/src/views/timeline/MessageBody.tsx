@@ -7,7 +7,7 @@ import { language } from "../../i18n/i18n.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { Trans } from "../Trans.tsx";
 import { FileCard } from "./FileCard.tsx";
-import { LinkPreviewCard } from "./LinkPreviewCard.tsx";
+import { ErrorBoundary } from "../ErrorBoundary.tsx";
 import { MessageText } from "./MessageText.tsx";
 import { ImageMessage, Sticker, VideoMessage } from "./ImageMessage.tsx";
 import { lazy } from "../lazy.tsx";
@@ -19,6 +19,7 @@ const ApprovalCard = lazy(() =>
     language.loadNamespace("approvals").then(() => import("../approvals/ApprovalCard.tsx")),
 );
 const AudioMessage = lazy(() => import("./AudioMessage.tsx").then((file) => ({ default: file.AudioMessage })));
+const LinkPreviewCard = lazy(() => import("./LinkPreviewCard.tsx").then((file) => ({ default: file.LinkPreviewCard })));
 const PollCard = lazy(() => import("./PollCard.tsx"));
 const LocationCard = lazy(() => import("./LocationCard.tsx"));
 
@@ -36,7 +37,11 @@ export function MessageBody({ item, timeline }: { item: MessageItem; timeline: T
                 <>
                     <MessageText body={content.body} html={content.html} />
                     {content.previews?.map((preview) => (
-                        <LinkPreviewCard key={preview.url} preview={preview} />
+                        <ErrorBoundary key={preview.url} of="line">
+                            <Suspense fallback={<span className="link-card" />}>
+                                <LinkPreviewCard preview={preview} />
+                            </Suspense>
+                        </ErrorBoundary>
                     ))}
                 </>
             );

@@ -25,6 +25,7 @@ const WORDS: Record<StateEventItem["change"]["kind"], TranslationKey> = {
     residency: "sites.residencyChanged",
     shared: "timeline.shared",
     called: "timeline.called",
+    phoned: "timeline.phoned",
     invited: "timeline.invitedOne",
     removed: "timeline.removed",
     banned: "timeline.banned",
@@ -33,7 +34,11 @@ const WORDS: Record<StateEventItem["change"]["kind"], TranslationKey> = {
     "called-themselves": "timeline.calledThemselves",
 };
 
-const ICONS: Partial<Record<StateEventItem["change"]["kind"], LucideIcon>> = { encrypted: Lock, called: Phone };
+const ICONS: Partial<Record<StateEventItem["change"]["kind"], LucideIcon>> = {
+    encrypted: Lock,
+    called: Phone,
+    phoned: Phone,
+};
 
 function Line({ item }: { item: StateEventItem }) {
     const { change } = item;
@@ -69,6 +74,7 @@ export function StateEvents({ items }: { items: readonly StateEventItem[] }) {
     const calls = items.filter(
         (item) =>
             item.change.kind === "called" ||
+            item.change.kind === "phoned" ||
             (item.change.kind === "shared" && shared.get(item.change.target.id) === item),
     );
     const count = items.length - calls.length;

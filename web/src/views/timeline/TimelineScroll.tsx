@@ -26,6 +26,7 @@ const messageKey = (row: Row | undefined): string | undefined =>
     row && row.row !== "day" && row.row !== "new" ? row.key : undefined;
 const firstKey = (rows: readonly Row[]): string | undefined =>
     messageKey(rows.find((row) => messageKey(row) !== undefined));
+const RETRY_CHECK_MS = 2_000;
 
 /** Returns true if rows were added or removed at the beginning, so that the scroll position has to be adjusted. */
 function changedAtStart(before: readonly Row[], now: readonly Row[]): boolean {
@@ -107,6 +108,10 @@ export function TimelineScroll({
 
     // If the rows do not fill the window, more are loaded.
     useEffect(onScroll, [onScroll, rows.length]);
+    useEffect(() => {
+        const timer = view.hasFailed ? setInterval(onScroll, RETRY_CHECK_MS) : undefined;
+        return () => clearInterval(timer);
+    }, [onScroll, view.hasFailed]);
     const hit = useScrollTarget(view.scrollTarget, rows, list, stick, reached);
     useReadReceipts(timeline, atEnd, view.items);
     useWatched(timeline, atEnd && !hasNewer);
@@ -146,7 +151,8 @@ export function TimelineScroll({
             >
                 <div className="tl-space" />
                 {loading && hasOlder && <p className="tl-note">{t("timeline.loadingOlder")}</p>}
-                {!hasOlder && !loading && !thread && (
+                {view.hasFailed && hasOlder && !loading && <p className="tl-note">{t("errors.notLoaded")}</p>}
+                {view.hasBeginning && !loading && !thread && (
                     <p className="tl-note">
                         {room.kind === "person" ? (
                             <Trans

@@ -1,7 +1,7 @@
 /** An image in full size. Arrow keys show the other images of the room, plus and minus change the zoom. */
 import { Dialog as Base } from "@base-ui/react/dialog";
 import { ChevronLeft, ChevronRight, Download, Minus, Plus, X } from "lucide-react";
-import { useState, type KeyboardEvent, type PointerEvent } from "react";
+import { useState, type CSSProperties, type KeyboardEvent, type PointerEvent } from "react";
 import { serverNow } from "../../client/serverTime.ts";
 import type { FileInfo, MessageItem } from "../../model/timeline.ts";
 import { safeFileName } from "../../model/files.ts";
@@ -23,6 +23,16 @@ interface Props {
 }
 
 const ZOOMS = [1, 1.5, 2, 3, 5];
+/** A longer picture would be illegible if all of it had to fit on the screen. */
+const FITTED_RATIO_MAX = 2.5;
+
+/** The size of a long or wide picture, which fits with its short side and scrolls. Null for other pictures. */
+function scrollingSize({ width = 0, height = 0 }: FileInfo, scale = 1): CSSProperties | null {
+    if (!width || !height) return null;
+    if (height > width * FITTED_RATIO_MAX) return { width: `calc(min(100%, ${width}px) * ${scale})` };
+    if (width > height * FITTED_RATIO_MAX) return { height: `calc(min(100%, ${height}px) * ${scale})` };
+    return null;
+}
 
 export default function Viewer({ roomId, threadId, eventId, file, onClose }: Props) {
     const t = useTranslation();
@@ -41,6 +51,7 @@ export default function Viewer({ roomId, threadId, eventId, file, onClose }: Pro
     const shown = item?.content.type === "image" ? item.content.file : file;
     const small = useFile(shown, item?.txnId ?? null, "small");
     const whole = useFile(shown, item?.txnId ?? null, "file");
+    const scrolling = scrollingSize(shown, ZOOMS[zoom]);
     const go = (step: number): void => {
         const next = pictures[at + step]?.eventId;
         if (!next) return;
@@ -52,6 +63,9 @@ export default function Viewer({ roomId, threadId, eventId, file, onClose }: Pro
         if (to <= 0) setMoved({ x: 0, y: 0 });
     };
     const keys = (event: KeyboardEvent): void => {
+        const scrollsSideways = event.target instanceof Element && event.target.scrollWidth > event.target.clientWidth;
+        if (scrolling && scrollsSideways && event.key.startsWith("Arrow")) return;
+
         if (event.key === "ArrowLeft") go(-1);
         else if (event.key === "ArrowRight") go(1);
         else if (event.key === "+") look(zoom + 1);
@@ -103,7 +117,8 @@ export default function Viewer({ roomId, threadId, eventId, file, onClose }: Pro
                         />
                     </header>
                     <div
-                        className="stage"
+                        className={scrolling ? "stage scrolls" : "stage"}
+                        tabIndex={scrolling ? 0 : undefined}
                         onPointerMove={drag}
                         onDoubleClick={() => look(zoom === 0 ? 2 : 0)}
                         onClick={(event) => event.target === event.currentTarget && onClose()}
@@ -113,18 +128,22 @@ export default function Viewer({ roomId, threadId, eventId, file, onClose }: Pro
                                 src={url}
                                 alt={shown.name}
                                 draggable={false}
-                                style={{ transform: `translate(${moved.x}px, ${moved.y}px) scale(${ZOOMS[zoom]})` }}
+                                style={
+                                    scrolling ?? {
+                                        transform: `translate(${moved.x}px, ${moved.y}px) scale(${ZOOMS[zoom]})`,
+                                    }
+                                }
                             />
                         )}
                         {whole.failed && !small.url && <p>{t("timeline.fileFailed")}</p>}
                     </div>
                     {at > 0 && (
-                        <IconButton label={t("timeline.previousPicture")} className="side left" onClick={() => go(-1)}>
+                        <IconButton label={t("timeline.previousPicture")} className="turn left" onClick={() => go(-1)}>
                             <ChevronLeft className="i l" aria-hidden="true" />
                         </IconButton>
                     )}
                     {at >= 0 && at < pictures.length - 1 && (
-                        <IconButton label={t("timeline.nextPicture")} className="side right" onClick={() => go(1)}>
+                        <IconButton label={t("timeline.nextPicture")} className="turn right" onClick={() => go(1)}>
                             <ChevronRight className="i l" aria-hidden="true" />
                         </IconButton>
                     )}

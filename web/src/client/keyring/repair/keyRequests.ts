@@ -11,6 +11,7 @@ import { advanceSessionKey, messageIndex } from "../../../model/megolm.ts";
 import { cleanName, localpart } from "../../../model/names.ts";
 import { serverOf } from "../../../model/sites.ts";
 import { Store, WritableStore } from "../../../model/store.ts";
+import { isTelephone } from "../../../model/telephones.ts";
 import type { Identities } from "../../sdk/identities.ts";
 import { serverNow } from "../../serverTime.ts";
 import { backupSearched, privateMasterKey, sendToDevices, signedDevices } from "../../sdk/crypto.ts";
@@ -73,6 +74,7 @@ export class KeyRequests extends Store<number> {
     }
 
     receive(userId: string, { sent_at: sentAt, gaps, key, signature }: Partial<KeyRequest>): void {
+        if (isTelephone(userId)) return;
         if (typeof sentAt !== "number" || !Array.isArray(gaps) || Math.abs(serverNow() - sentAt) > LIFETIME_MS) return;
         const request = { sent_at: sentAt, gaps: gaps.slice(0, GAPS_MAX).filter(isGap), key, signature };
         const [own, locked] = [userId, `${userId} locked`];

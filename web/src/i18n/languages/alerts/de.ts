@@ -1,5 +1,5 @@
-/** Texts of alerts. */
-export const words = import.meta.glob<Record<string, unknown>>("../../alerts.de.json", {
+/** Texts of alerts and the emergency folder. */
+export const words = import.meta.glob<Record<string, unknown>>("../../{alerts,folder}.de.json", {
     eager: true,
     import: "default",
 });

@@ -1,5 +1,5 @@
-/** Texts of alerts. */
-export const words = import.meta.glob<Record<string, unknown>>("../../alerts.en.json", {
+/** Texts of alerts and the emergency folder. */
+export const words = import.meta.glob<Record<string, unknown>>("../../{alerts,folder}.en.json", {
     eager: true,
     import: "default",
 });

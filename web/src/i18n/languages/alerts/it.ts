@@ -1,5 +1,5 @@
-/** Texts of alerts. */
-export const words = import.meta.glob<Record<string, unknown>>("../../alerts.it.json", {
+/** Texts of alerts and the emergency folder. */
+export const words = import.meta.glob<Record<string, unknown>>("../../{alerts,folder}.it.json", {
     eager: true,
     import: "default",
 });

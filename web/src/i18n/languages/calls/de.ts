@@ -1,5 +1,5 @@
 /** Texts of calls and meetings. */
-export const words = import.meta.glob<Record<string, unknown>>("../../{calls,meetings}.de.json", {
+export const words = import.meta.glob<Record<string, unknown>>("../../{calls,callOthers,meetings,telephones}.de.json", {
     eager: true,
     import: "default",
 });

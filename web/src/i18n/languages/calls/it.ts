@@ -1,5 +1,5 @@
 /** Texts of calls and meetings. */
-export const words = import.meta.glob<Record<string, unknown>>("../../{calls,meetings}.it.json", {
+export const words = import.meta.glob<Record<string, unknown>>("../../{calls,callOthers,meetings,telephones}.it.json", {
     eager: true,
     import: "default",
 });

@@ -1,5 +1,8 @@
-/** Texts of room settings, export, quick switcher and help. */
-export const words = import.meta.glob<Record<string, unknown>>("../../{governance,exporting,jump,help}.fr.json", {
-    eager: true,
-    import: "default",
-});
+/** Texts of room settings, export, quick switcher, search, the room directory and help. */
+export const words = import.meta.glob<Record<string, unknown>>(
+    "../../{governance,exporting,jump,help,search,explore}.fr.json",
+    {
+        eager: true,
+        import: "default",
+    },
+);

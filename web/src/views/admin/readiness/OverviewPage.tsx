@@ -24,6 +24,8 @@ import { TestAlerts } from "./TestAlerts.tsx";
 import { useServerData } from "../../data/useServerData.ts";
 import { adminApiOf } from "../../../client/admin/admin.ts";
 import { language as texts } from "../../../i18n/i18n.ts";
+import { logged } from "../../../model/failureLog.ts";
+import { folderLine } from "./folderLine.tsx";
 import "./readiness.css";
 
 const REFRESH_MS = 10_000;
@@ -41,18 +43,21 @@ export function OverviewPage() {
         adminApiOf,
         "",
         async (admin) => {
-            const [findings, readiness, backups, nodes, storage, reports, settings, acts] = await Promise.all([
-                fetchFindings(client),
-                api.readiness(),
-                fetchBackupStatus(client),
-                admin.nodes(),
-                admin.call("get", "/storage"),
-                admin.call("get", "/reports", { query: { limit: 20 } }),
-                admin.call("get", "/settings"),
-                admin.call("get", "/audit", { query: { limit: 5 } }),
-                texts.loadNamespace("alerts"),
-            ]);
-            return { findings, readiness, backups, nodes, storage, settings, reports, acts: acts.entries };
+            const [findings, readiness, coverage, backups, nodes, storage, reports, settings, acts] = await Promise.all(
+                [
+                    fetchFindings(client),
+                    api.readiness(),
+                    api.folderCoverage().catch(logged("OverviewPage", null)),
+                    fetchBackupStatus(client),
+                    admin.nodes(),
+                    admin.call("get", "/storage"),
+                    admin.call("get", "/reports", { query: { limit: 20 } }),
+                    admin.call("get", "/settings"),
+                    admin.call("get", "/audit", { query: { limit: 5 } }),
+                    texts.loadNamespace("alerts"),
+                ],
+            );
+            return { findings, readiness, coverage, backups, nodes, storage, settings, reports, acts: acts.entries };
         },
         REFRESH_MS,
     );
@@ -65,7 +70,11 @@ export function OverviewPage() {
     }
     const { readiness, nodes, storage, acts } = seen;
     const reload = (): void => void load();
-    const lines = [...alertLines(readiness, t, language, reload), ...serverLines(seen, t, language, reload)];
+    const lines = [
+        ...alertLines(readiness, t, language, reload),
+        folderLine(seen.coverage, t),
+        ...serverLines(seen, t, language, reload),
+    ];
     const [reports, tight] = [seen.reports.entries, isDiskNearlyFull(storage)];
     const free = storage.free_bytes === null ? null : formatBytes(storage.free_bytes, language);
     const open = seen.reports.next === null ? formatCount(reports.length, language) : `${reports.length}+`;

@@ -11,6 +11,7 @@ const SUBJECTS: Record<string, TranslationKey> = {
     calls: "adminReadiness.checkCalls",
     certificate: "adminReadiness.checkCertificate",
     clock: "adminReadiness.checkClock",
+    conferences: "adminReadiness.checkConferences",
     database: "adminReadiness.checkDatabase",
     directory: "adminReadiness.checkDirectory",
     disk: "adminReadiness.checkDisk",
@@ -50,7 +51,10 @@ function translated({ id, grade, values, services }: Finding): [TranslationKey, 
         case "phones/offline":
             return ["adminReadiness.ringing", "adminReadiness.ringingOffline"];
         case "certificate/offline":
-            return ["adminReadiness.certificate", "adminReadiness.certificateText"];
+            return [
+                "adminReadiness.certificate",
+                values.private ? "adminReadiness.certificatePrivate" : "adminReadiness.certificateText",
+            ];
         case "rehearsal/offline":
             return [
                 values.sent_at ? "adminReadiness.rehearsal" : "adminReadiness.noRehearsal",

@@ -194,6 +194,12 @@ function SettingsForm({ stored, onSaved }: { stored: Settings; onSaved: (setting
                         checked={form.plainPasswords}
                         onChange={(plainPasswords) => put({ plainPasswords })}
                     />
+                    <Switch
+                        label={t("adminSettings.signedOnly")}
+                        hint={t("adminSettings.signedOnlyHint")}
+                        checked={form.signedOnly}
+                        onChange={(signedOnly) => put({ signedOnly })}
+                    />
                     <Field
                         label={t("adminSettings.lockMinutes")}
                         name="lock-minutes"

@@ -10,6 +10,7 @@ import { Segmented } from "../../../design/Segmented.tsx";
 import { clockTime } from "../../../model/time.ts";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { Trans } from "../../Trans.tsx";
+import { phoneUrl } from "../../../model/organisation.ts";
 import { useTranslation, useLanguage } from "../../useTranslation.ts";
 import { STATUS_LABELS, byStatus } from "./Figures.tsx";
 import { Select, FormDialog, PersonButton } from "../../parts/controls.tsx";
@@ -151,8 +152,7 @@ export function RecipientTable({ alert, recipients, withChannels = true, onAnswe
                                     </>
                                 )}
                                 <p className="muted">
-                                    <bdi>{department}</bdi>{" "}
-                                    {phone && <a href={`tel:${phone.replace(/[^\d+]/g, "")}`}>{phone}</a>}
+                                    <bdi>{department}</bdi> {phone && <a href={phoneUrl(phone)}>{phone}</a>}
                                 </p>
                                 {deputy_of && <Trans of="alerts.deputyOf" name={<Name of={deputy_of.name} />} />}
                             </td>

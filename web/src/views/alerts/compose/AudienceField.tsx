@@ -40,6 +40,8 @@ interface Option {
 interface Props {
     audience: Target[];
     choices: Schemas["Choices"] | null;
+    /** The kinds that can be chosen, if not all. */
+    kinds?: Target["kind"][];
     /** Without it, the audience cannot be changed. */
     onChange?: (audience: Target[]) => void;
 }
@@ -87,7 +89,7 @@ function useOptions(choices: Props["choices"]): Option[] {
     ];
 }
 
-export function AudienceField({ audience, choices, onChange }: Props) {
+export function AudienceField({ audience, choices, kinds, onChange }: Props) {
     const t = useTranslation();
     const options = useOptions(choices);
     const [adding, setAdding] = useState(false);
@@ -120,6 +122,7 @@ export function AudienceField({ audience, choices, onChange }: Props) {
             {adding && (
                 <TargetDialog
                     options={options}
+                    kinds={kinds}
                     onClose={() => setAdding(false)}
                     onChoose={(target) => {
                         onChange?.([...without(target), target]);
@@ -131,7 +134,12 @@ export function AudienceField({ audience, choices, onChange }: Props) {
     );
 }
 
-function TargetDialog(props: { options: Option[]; onChoose: (target: Target) => void; onClose: () => void }) {
+function TargetDialog(props: {
+    options: Option[];
+    kinds: Props["kinds"];
+    onChoose: (target: Target) => void;
+    onClose: () => void;
+}) {
     const t = useTranslation();
     const [words, setWords] = useState("");
     const { people } = usePeople(words);
@@ -145,12 +153,12 @@ function TargetDialog(props: { options: Option[]; onChoose: (target: Target) => 
                 name: [person.name, workLine(person)].filter(Boolean).join(" · "),
             }),
         ),
-    ];
+    ].filter(({ target }) => props.kinds?.includes(target.kind) ?? true);
     return (
         <Dialog title={t("alerts.addRecipients")} closeLabel={t("shell.close")} onClose={props.onClose}>
             <Field
                 label={t("alerts.searchRecipients")}
-                hint={t("alerts.audienceHint")}
+                hint={!props.kinds && t("alerts.audienceHint")}
                 autoComplete="off"
                 value={words}
                 onChange={(event) => setWords(event.target.value)}

@@ -14,6 +14,7 @@ import { Select, Checkbox, DurationSelect } from "../../parts/controls.tsx";
 import { SEVERITY_LABELS, CHANNEL_LABELS } from "../../parts/alertLabels.ts";
 import { alertsApiOf, useInbox } from "../../data/useAlerts.ts";
 import { useServerData } from "../../data/useServerData.ts";
+import { useTelephony } from "../../data/useTelephony.ts";
 import { ANSWER_CHARS_MAX, trackWording, type Draft } from "../../../client/alerts/translations.ts";
 import { SoundFields } from "./SoundFields.tsx";
 import { TranslationFields } from "./TranslationFields.tsx";
@@ -116,6 +117,7 @@ export function PlanFields({
             <Question label={t("alerts.ifNoAnswer")}>
                 <EscalationFields {...props} />
             </Question>
+            <ConferenceChoice {...props} />
             <IncidentChoice {...props} />
         </>
     );
@@ -124,6 +126,25 @@ export function PlanFields({
 /** The server's channels that a plan can use. */
 function useChannels({ silent }: Plan): Schemas["Channel"][] {
     return (useInbox()?.channels ?? []).filter((channel) => !silent || channel !== "voice");
+}
+
+function ConferenceChoice({ plan, onChange }: Props) {
+    const t = useTranslation();
+    const isAvailable = useTelephony();
+    if (!isAvailable && !plan.conference) return null;
+
+    const hasCalls = !plan.silent && plan.steps.some((step) => step.voice);
+    return (
+        <Question label={t("alerts.conference")}>
+            <Checkbox
+                label={t("alerts.offersConference")}
+                checked={!!plan.conference}
+                onChange={(conference) => onChange({ ...plan, conference })}
+            />
+            <p className="hint">{t("alerts.conferenceHint")}</p>
+            {plan.conference && !hasCalls && <p className="al-note urgent">{t("alerts.conferenceNeedsCalls")}</p>}
+        </Question>
+    );
 }
 
 function IncidentChoice({ plan, onChange }: Props) {

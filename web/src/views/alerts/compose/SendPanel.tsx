@@ -56,6 +56,7 @@ function Consequences({ plan, leftOut }: Pick<Props, "plan" | "leftOut">) {
                     {t("alerts.translationsLeftOut", { languages: languageNames(leftOut, language) })}
                 </p>
             )}
+            {plan.conference && <p className="hint">{t("alerts.conferenceHint")}</p>}
             {plan.incident && <p className="hint">{t("alerts.alsoIncident")}</p>}
         </>
     );

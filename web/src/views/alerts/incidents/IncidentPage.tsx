@@ -14,11 +14,14 @@ import { MeetingButton } from "../MeetingButton.tsx";
 import { Page } from "../../parts/Page.tsx";
 import { SecretField } from "../../parts/SecretField.tsx";
 import { PersonButton } from "../../parts/controls.tsx";
-import { useAlertAction, useInbox, alertsApiOf } from "../../data/useAlerts.ts";
+import { useAlertAction, useInbox, useOpenIncidents, useQueue, alertsApiOf } from "../../data/useAlerts.ts";
 import { Deadlines } from "./Deadlines.tsx";
 import { EntryButton } from "./EntryButton.tsx";
 import { useChange } from "./useChange.ts";
 import { useServerData } from "../../data/useServerData.ts";
+import { useStore } from "../../../design/useStore.ts";
+import { StaleNote } from "../offline/AsOf.tsx";
+import { useConnectionStatus } from "../../state/connection.ts";
 
 type Details = Schemas["IncidentDetails"];
 
@@ -37,11 +40,26 @@ const KIND_LABELS: Record<Schemas["EntryKind"], TranslationKey> = {
     closed: "incidents.closed",
 };
 
+/** The stored copy stands in for the server, and is the first to know of a confirmed tick. */
+function useIncident(id: string, from: number | null) {
+    const incidents = useOpenIncidents();
+    const isOffline = useConnectionStatus().state === "offline";
+    const copy = useStore(incidents).find(({ details }) => details.incident.id === id);
+    const load = (api: AlertsApi) => (from ? api.incident(id, from) : incidents.load(id));
+    const { value, error } = useServerData(alertsApiOf, `${id} ${from}`, load, REFRESH_MS);
+
+    return {
+        value: from ? (value ?? copy?.details) : (copy?.details ?? value),
+        error,
+        staleSince: error || isOffline ? copy?.receivedAt : undefined,
+    };
+}
+
 export function IncidentPage({ id }: { id: string }) {
     const t = useTranslation();
     const language = useLanguage();
     const [from, setFrom] = useState<number | null>(null);
-    const { value, error } = useServerData(alertsApiOf, `${id} ${from}`, (api) => api.incident(id, from), REFRESH_MS);
+    const { value, error, staleSince } = useIncident(id, from);
     if (!value)
         return (
             <Page title={t("alerts.incidents")}>
@@ -73,7 +91,7 @@ export function IncidentPage({ id }: { id: string }) {
                 </>
             }
         >
-            <ErrorLine error={error} />
+            {staleSince ? <StaleNote time={staleSince} /> : <ErrorLine error={error} />}
             {due ? (
                 <div className={`al-note al-form ${overdue ? "critical" : "info"}`}>
                     <b role="status">
@@ -180,6 +198,14 @@ function Checklist({ incident, checklist, roles, right }: Details) {
     const action = useAlertAction();
     const change = useChange(incident.id);
     const assign = (task: number, user: string) => action.run(change({ kind: "assign_task", task, user }));
+
+    const queue = useQueue();
+    const ticks = useStore(queue).filter((one) => one.kind === "tick");
+    const waitingTick = (task: number) =>
+        ticks.find((one) => one.subject === incident.id && one.task === task && !one.refusal);
+    const tick = (task: number, text: string, done: boolean) =>
+        queue.add({ kind: "tick", subject: incident.id, title: incident.title, text, task, done });
+
     return (
         <div className="card al-box">
             <h2>{t("incidents.checklist")}</h2>
@@ -188,12 +214,15 @@ function Checklist({ incident, checklist, roles, right }: Details) {
                     <label className="al-check grow">
                         <input
                             type="checkbox"
-                            checked={!!done_at}
+                            checked={waitingTick(task)?.done ?? !!done_at}
                             disabled={right === "read"}
-                            onChange={() => action.run(change({ kind: "check_task", task, done: !done_at }))}
+                            onChange={(event) => void tick(task, text, event.target.checked)}
                         />
                         <span>
-                            {text}
+                            {text}{" "}
+                            {waitingTick(task)?.isDelayed && (
+                                <span className="tag urgent">{t("alerts.notReceived")}</span>
+                            )}
                             <br />
                             <span className="sm muted">{owner ? <Name of={owner.name} /> : roles[role]?.name}</span>
                         </span>

@@ -10,10 +10,11 @@ import { router } from "../../router.ts";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { Page } from "../../parts/Page.tsx";
 import { Checkbox, ConfirmButton, FormDialog } from "../../parts/controls.tsx";
-import { useInbox, alertsApiOf } from "../../data/useAlerts.ts";
+import { useInbox, useOpenIncidents, alertsApiOf } from "../../data/useAlerts.ts";
 import { IncidentPage } from "./IncidentPage.tsx";
 import { TemplateDialog } from "./TemplateDialog.tsx";
 import { useServerData } from "../../data/useServerData.ts";
+import { useStore } from "../../../design/useStore.ts";
 
 type Listed = Schemas["ListedIncidentTemplate"];
 
@@ -36,12 +37,14 @@ function IncidentList({ closed }: { closed: boolean }) {
     const language = useLanguage();
     const [from, setFrom] = useState<number | null>(null);
     const { value, error } = useServerData(alertsApiOf, `${from}`, (api) => api.incidents(closed, from), REFRESH_MS);
+    const stored = useStore(useOpenIncidents()).map(({ details }) => details.incident);
+    const incidents = value?.incidents ?? (closed || from ? [] : stored);
     return (
         <div className="card al-box al-narrow">
             <h2>{t(closed ? "incidents.closedOnes" : "incidents.openOnes")}</h2>
             <ErrorLine error={error} />
-            {value?.incidents.length === 0 && !value.next && <p className="muted">{t("incidents.none")}</p>}
-            {value?.incidents.map(({ id, title, drill, opened_at }) => (
+            {value?.incidents.length === 0 && !value.next && !error && <p className="muted">{t("incidents.none")}</p>}
+            {incidents.map(({ id, title, drill, opened_at }) => (
                 <Link key={id} to={{ page: "alerts", section: "incidents", item: id }} className="card al-tile">
                     <span className="grow">
                         <b dir="auto">{drill ? `${t("alerts.drillMark")} · ${title}` : title}</b>

@@ -9,7 +9,7 @@ import { ErrorText } from "../../ErrorLine.tsx";
 import { ConfirmButton, FormDialog } from "../../parts/controls.tsx";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
 
-export function MailIntake({ status: { settings, error, refused } }: { status: Schemas["MailStatus"] }) {
+export function MailIntake({ status: { settings, error, failures } }: { status: Schemas["MailStatus"] }) {
     const t = useTranslation();
     const language = useLanguage();
     const isAdministrator = useInbox()?.can_assign_roles;
@@ -34,11 +34,12 @@ export function MailIntake({ status: { settings, error, refused } }: { status: S
             ) : (
                 <p>{settings ? t("sources.listening", saved) : t("sources.mailOff")}</p>
             )}
-            {settings && refused && (
-                <p className="al-note urgent">
-                    {t("sources.refused", { time: dateAndTime(refused.at, language), reason: refused.reason })}
-                </p>
-            )}
+            {settings &&
+                failures.map(({ at, reason }) => (
+                    <p key={`${at} ${reason}`} className="al-note urgent">
+                        {t("sources.refused", { time: dateAndTime(at, language), reason })}
+                    </p>
+                ))}
             {form && (
                 <FormDialog
                     title={t("sources.mail")}

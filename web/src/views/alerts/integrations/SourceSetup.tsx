@@ -48,7 +48,13 @@ export const SYSTEMS: Record<Format, System> = {
         name: "Uptime Kuma",
         steps: (url) => `Settings → Notifications\nNotification Type: Webhook\nPost URL: ${url}`,
     },
-    zabbix: { name: "Zabbix", steps: (url) => `Media types → MS Teams (Workflow)\nteams_endpoint: ${url}` },
+    zabbix: {
+        name: "Zabbix",
+        steps: (url) =>
+            "Administration → Macros\n{$ZABBIX.URL}: https://zabbix.example.org\n" +
+            `Media types → MS Teams (Workflow)\nteams_endpoint: ${url}\n` +
+            "Users → Media: MS Teams (Workflow)\nActions → Trigger actions: Operations, Recovery operations",
+    },
     email: { label: "sources.formatEmail", byMail: true },
     slack: { label: "onCall.formatSlack" },
     json: { label: "onCall.formatJson" },

@@ -7,6 +7,7 @@ import { ErrorLine } from "../../ErrorLine.tsx";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { ConfirmButton } from "../../parts/controls.tsx";
 import { useInbox, alertsApiOf } from "../../data/useAlerts.ts";
+import { InboxDialog } from "./inbox/InboxDialog.tsx";
 import { SignalsDialog } from "./SignalsDialog.tsx";
 import { SourceSetup, systemName, type IssuedToken } from "./SourceSetup.tsx";
 import { SourceDialog } from "./SourceDialog.tsx";
@@ -76,6 +77,20 @@ export function Sources({ listen }: { listen?: string }) {
     );
 }
 
+function InboxButton(props: { source: string; name: string }) {
+    const t = useTranslation();
+    const [open, setOpen] = useState(false);
+
+    return (
+        <>
+            <Button size="small" onClick={() => setOpen(true)}>
+                {t("sources.inbox")}
+            </Button>
+            {open && <InboxDialog {...props} onClose={() => setOpen(false)} />}
+        </>
+    );
+}
+
 function SourceCard({
     status: { id, source, silent, called_at, can_edit, refused },
     onEdit,
@@ -116,6 +131,7 @@ function SourceCard({
             </div>
             {children}
             <div className="row wrap">
+                {(can_edit || roles?.officer || roles?.auditor) && <InboxButton source={id} name={source.name} />}
                 {(roles?.officer || roles?.auditor) && (
                     <Button size="small" onClick={() => setShowing(true)}>
                         {t("onCall.signals")}

@@ -17,9 +17,16 @@ export function Codes({
 }: {
     used: Schemas["CodeUse"][];
     given: Code[];
-    onAnswer: (code: Code) => void;
+    onAnswer: (codes: Code[]) => void;
 }) {
     const t = useTranslation();
+    const open = used.filter(
+        ({ answer, meaning }) => answer === "missing" && given.every(({ code }) => code !== meaning.code),
+    );
+    const proposed = open.filter(({ meaning }) => meaning.hours).map(({ meaning }) => meaning);
+    const blank = open.filter(({ needs_hours, meaning }) => needs_hours && !meaning.hours);
+    const fill = (hours: string): void =>
+        onAnswer(blank.map(({ meaning: { code } }) => ({ code, on_duty: hours !== "", hours })));
     return (
         <section className="card al-box">
             <h2>{t("rosters.codes")}</h2>
@@ -30,26 +37,37 @@ export function Codes({
                 {used.map(({ meaning, needs_hours, answer, count }) => {
                     const { code, on_duty, hours } = given.find((one) => one.code === meaning.code) ?? meaning;
                     const label = `${code || t("rosters.noCode")} (${count}×)`;
+                    const isOpen = open.some((one) => one.meaning === meaning);
                     return needs_hours ? (
                         <Field
                             key={code}
                             label={label}
                             placeholder={t(answer === "missing" ? "rosters.newCode" : "rosters.noDuty")}
-                            maxLength={60}
+                            maxLength={200}
                             value={hours}
                             onChange={({ target }) =>
-                                onAnswer({ code, on_duty: target.value.trim() !== "", hours: target.value })
+                                onAnswer([{ code, on_duty: target.value.trim() !== "", hours: target.value }])
                             }
                         />
                     ) : (
-                        <Checkbox
+                        <Select<boolean | null>
                             key={code}
                             label={label}
-                            checked={on_duty}
-                            onChange={(checked) => onAnswer({ code, on_duty: checked, hours })}
+                            value={isOpen ? null : on_duty}
+                            options={[
+                                ...(isOpen ? [[null, t("rosters.choose")] as const] : []),
+                                [true, t("rosters.onDuty")],
+                                [false, t("rosters.noDuty")],
+                            ]}
+                            onChange={(isOnDuty) => onAnswer([{ code, on_duty: !!isOnDuty, hours }])}
                         />
                     );
                 })}
+            </div>
+            <div className="row wrap">
+                {proposed.length > 0 && <Button onClick={() => onAnswer(proposed)}>{t("rosters.acceptHours")}</Button>}
+                {blank.length > 0 && <Button onClick={() => fill("")}>{t("rosters.blankAreOff")}</Button>}
+                {blank.length > 0 && <Button onClick={() => fill("00:00-24:00")}>{t("rosters.blankAreAllDay")}</Button>}
             </div>
         </section>
     );
@@ -70,6 +88,9 @@ export function Names({
     const open = used.filter(({ name, answer }) => answer === "missing" && !answerTo(name));
     const isOnlyOne = (user: string): boolean => used.filter((one) => one.candidates[0]?.user_id === user).length === 1;
     const likely = open.filter(({ candidates }) => candidates.length === 1 && isOnlyOne(candidates[0]!.user_id));
+    const repeated = open.filter(
+        (one) => one.candidates.length === 1 && one.name.includes(" (#") && !likely.includes(one),
+    );
     const strangers = open.filter(({ candidates }) => candidates.length === 0);
     const accept = (names: typeof used): void =>
         onAnswer(names.map(({ name, candidates }) => ({ name, person: candidates[0]?.user_id ?? null })));
@@ -112,6 +133,7 @@ export function Names({
                 })}
             <div className="row wrap">
                 {likely.length > 0 && <Button onClick={() => accept(likely)}>{t("rosters.acceptLikely")}</Button>}
+                {repeated.length > 0 && <Button onClick={() => accept(repeated)}>{t("rosters.samePerson")}</Button>}
                 {strangers.length > 0 && <Button onClick={() => accept(strangers)}>{t("rosters.leaveOutAll")}</Button>}
                 <Checkbox label={t("rosters.showAll")} checked={showsAll} onChange={setShowsAll} />
             </div>

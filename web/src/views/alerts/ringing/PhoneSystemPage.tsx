@@ -50,6 +50,8 @@ function readFields(
         excluded: list("excluded"),
         public_ip: text("public_ip"),
         media_ports: text("media_ports"),
+        conference_lines: Number(text("conference_lines")),
+        dial_in_number: text("dial_in_number"),
         call_back: incoming.callBack,
         alarm_numbers: incoming.alarms.map(fromAlarmDraft),
     };
@@ -67,7 +69,8 @@ function Form({ state }: { state: State }) {
     const [transport, setTransport] = useState(state.settings?.transport ?? "udp");
     const [registers, setRegisters] = useState(state.settings?.registers ?? true);
     const [incoming, setIncoming] = useState(incomingOf(state));
-    const needsPort = !registers && (incoming.callBack || incoming.alarms.length > 0);
+    const [hasDialIn, setHasDialIn] = useState(!!state.settings?.dial_in_number);
+    const needsPort = !registers && (hasDialIn || incoming.callBack || incoming.alarms.length > 0);
     const [number, setNumber] = useState("");
     const [call, setCall] = useState<Schemas["TestCallResult"] | null>(null);
     const save = async (api: AlertsApi, form: FormData): Promise<void> => {
@@ -101,6 +104,7 @@ function Form({ state }: { state: State }) {
             <Setting state={state} name="extensions" label="ringing.extensions" hint={t("ringing.extensionsHint")} />
             <Setting state={state} name="excluded" label="ringing.excluded" hint={t("ringing.excludedHint")} />
             <MoreSettings state={state} />
+            <Conferences state={state} onDialIn={setHasDialIn} />
             <IncomingCalls value={incoming} onChange={setIncoming} />
             <LocalPort state={state} required={needsPort} />
             <Field
@@ -156,6 +160,33 @@ function Setting({
             defaultValue={[state.settings?.[field.name]].flat().join(", ")}
             {...field}
         />
+    );
+}
+
+function Conferences({ state, onDialIn }: { state: State; onDialIn: (hasDialIn: boolean) => void }) {
+    const t = useTranslation();
+    return (
+        <>
+            <h2>{t("ringing.conferences")}</h2>
+            <Setting
+                state={state}
+                name="conference_lines"
+                label="ringing.conferenceLines"
+                hint={t("ringing.conferenceLinesHint")}
+                type="number"
+                min={0}
+                max={100}
+                placeholder="0"
+            />
+            <Setting
+                state={state}
+                name="dial_in_number"
+                label="ringing.dialInNumber"
+                hint={t("ringing.dialInNumberHint")}
+                type="tel"
+                onChange={(event) => onDialIn(event.target.value.trim() !== "")}
+            />
+        </>
     );
 }
 

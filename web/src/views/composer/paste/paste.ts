@@ -1,12 +1,17 @@
 /** Converts the clipboard to the composer's notation. */
-import { parseMarkup, type Markup } from "./markup.ts";
+import { TABLE_RULE } from "../../../model/markdown.ts";
+import { hasUncertainColumns } from "./doubts.ts";
+import { EDGE, withGaps } from "./gaps.ts";
+import { hasGap, isBlock, isHidden, isStruck } from "./layout.ts";
+import { parseMarkup, styleOf } from "./markup.ts";
+import { PlainText } from "./plainText.ts";
 import { inFont, lineOf, shifted, type Run } from "./runs.ts";
-import { tableOfTabs, tableText, type Cell } from "./tables.ts";
+import { rewriteStyledTables } from "./styledTables.ts";
+import { tableText, type Cell } from "./tables.ts";
+import { withTablesOfTabs } from "./tabs.ts";
 
-/** `comment` is the hidden note of a cell of LibreOffice. */
-const UNSEEN = /^(script|style|title|template|noscript|xml|svg|iframe|object|comment)$/;
-const BLOCK =
-    /^(p|div|h[1-6]|li|ul|ol|dl|dt|dd|pre|hr|blockquote|section|article|header|footer|address|figure|figcaption|summary|center|table|caption|tr|td|th)$/;
+export { standsForFiles } from "./files.ts";
+
 const ROMAN = ["", "i", "ii", "iii", "iv", "v", "vi", "vii", "viii", "ix"];
 
 /** What an element passes on to its children. */
@@ -33,12 +38,18 @@ function bulletOf(item: Element): string {
 class Converter {
     /** The plain text would have lost something. */
     isRich = false;
+    /** The plain text would say something else, such as 109 for 10⁹. */
+    changesMeaning = false;
+    /** All text that was converted. */
+    converted = "";
+    /** What the plain text may have in addition: hidden cells, and other forms of signs. */
+    leftOut = "";
     #lines: string[] = [];
     #runs: Run[] = [];
     #bullet = "";
 
     constructor(
-        private readonly markup: Markup,
+        private readonly plain: PlainText,
         private readonly isExcel: boolean,
     ) {}
 
@@ -53,60 +64,83 @@ class Converter {
     }
 
     #endLine(evenIfEmpty = false): void {
-        const line = lineOf(this.#runs);
-        // Before a number, a hyphen would be a minus.
-        const bullet = this.#bullet === "• " && /^[*_~]*\p{L}/u.test(line) ? "- " : this.#bullet;
-        if (line) this.#lines.push(bullet + line);
-        else if (evenIfEmpty || this.#runs.some(({ text }) => text.includes("\u00a0"))) this.#lines.push("");
-        if (line) this.#bullet = "";
+        for (const { text, source } of this.#runs) {
+            this.converted += source ?? "";
+            if (text !== source) this.leftOut += text;
+        }
+
+        for (const runs of withGaps(this.#runs, this.plain)) {
+            const line = lineOf(runs);
+            if (line) this.#addLine(line);
+            else if (evenIfEmpty || runs.some(({ text }) => text.includes("\u00a0"))) this.#lines.push("");
+        }
         this.#runs = [];
+    }
+
+    #addLine(line: string): void {
+        const text = this.#bullet ? line.replace(/^\t+/, "") : line;
+        // Before a number, a hyphen would be a minus.
+        const bullet = this.#bullet === "• " && /^[*_~]*\p{L}/u.test(text) ? "- " : this.#bullet;
+        this.#lines.push(bullet + text);
+
+        // Further lines of the entry are indented.
+        this.#bullet = " ".repeat(bullet.length);
     }
 
     /** Excel also hides the end of a text that is wider than its column. */
     #isHidden(element: Element): boolean {
-        if (UNSEEN.test(element.localName) || element.hasAttribute("hidden")) return true;
-        return this.markup.style(element, "display") === "none" && !(this.isExcel && element.localName === "span");
+        return isHidden(element) && !(this.isExcel && element.localName === "span");
     }
 
     #lookOf(element: Element, outer: Look): Look {
-        const [tag, style] = [element.localName, (property: string) => this.markup.style(element, property)];
-        const decoration = style("text-decoration") + style("text-decoration-line");
-        const isStruck =
-            /^(s|strike|del)$/.test(tag) ||
-            decoration.includes("line-through") ||
-            /single|double/.test(style("text-line-through"));
+        const tag = element.localName;
+        const style = (property: string): string => styleOf(element, property);
         const isBold = style("font-weight") ? /bold|[6-9]00/.test(style("font-weight")) : /^(b|strong|h\d)$/.test(tag);
         const isItalic = /^(i|em)$/.test(tag) || style("font-style") === "italic";
-        this.isRich ||= isStruck;
+        const spaces = style("white-space") || style("white-space-collapse");
+        this.changesMeaning ||= isStruck(element);
+
         return {
-            mark: isStruck ? "~~" : outer.mark || (isBold ? "**" : isItalic ? "_" : ""),
+            mark: isStruck(element) ? "~~" : outer.mark || (isBold ? "**" : isItalic ? "_" : ""),
             font: style("font-family") || element.getAttribute("face") || outer.font,
-            keepsSpaces: outer.keepsSpaces || tag === "pre" || style("white-space").startsWith("pre"),
+            keepsSpaces: outer.keepsSpaces || /^(pre|textarea)$/.test(tag) || /^(pre|break-spaces)/.test(spaces),
             depth: outer.depth + Number(tag === "ul" || tag === "ol"),
         };
     }
 
     #addText(data: string, { mark, font, keepsSpaces }: Look): void {
-        const text = inFont(data, font);
-        this.isRich ||= text !== data;
-        const lines = keepsSpaces ? text.replaceAll(" ", "\u00a0").split("\n") : [text.replace(/[\t\r\n]/g, " ")];
+        const lines = keepsSpaces ? data.replaceAll(" ", "\u00a0").split("\n") : [data.replace(/[\t\r\n]/g, " ")];
+
         for (const [index, line] of lines.entries()) {
             if (index > 0) this.#endLine(true);
-            this.#runs.push({ text: line, mark });
+            for (const [source] of line.matchAll(/\s+|\S+/g)) {
+                const text = inFont(source, font);
+                this.changesMeaning ||= text !== source;
+                this.#runs.push({ text, source, mark: source.includes("\t") ? "" : mark });
+            }
         }
     }
 
     #add(node: Node, outer: Look): void {
         if (node instanceof Text) return this.#addText(node.data, outer);
         if (!(node instanceof Element) || this.#isHidden(node)) return;
-        const [tag, look] = [node.localName, this.#lookOf(node, outer)];
+        const tag = node.localName;
+        const look = this.#lookOf(node, outer);
         if (tag === "br") return this.#endLine(true);
-        if (BLOCK.test(tag)) this.#endLine();
+
+        this.#addEdge(node, "left");
         if (tag === "li") this.#setBullet(bulletOf(node), look.depth);
+
         if (!this.#addWhole(node, look)) for (const child of node.childNodes) this.#add(child, look);
         if (tag === "a") this.#addAddress(node, look);
-        if (BLOCK.test(tag)) this.#endLine();
-        if (tag === "li") this.#bullet = "";
+
+        this.#addEdge(node, "right");
+        if (tag === "li" || (isBlock(node) && look.depth === 0 && !node.closest("li"))) this.#bullet = "";
+    }
+
+    #addEdge(element: Element, side: "left" | "right"): void {
+        if (isBlock(element)) this.#endLine();
+        else if (hasGap(element, side)) this.#runs.push(EDGE);
     }
 
     #setBullet(bullet: string, depth: number): void {
@@ -116,8 +150,7 @@ class Converter {
 
     /** Returns false if the element is no more than its children. */
     #addWhole(element: Element, look: Look): boolean {
-        const { style } = this.markup;
-        const position = `${element.localName} ${style(element, "vertical-align")}`;
+        const position = `${element.localName} ${styleOf(element, "vertical-align")}`;
         const add = (text: string): void => void this.#runs.push({ text, mark: look.mark });
         if (element instanceof HTMLTableElement) return this.#addTable(element, look);
         if (element instanceof HTMLImageElement) add(`[${element.alt || "🖼"}]`);
@@ -125,20 +158,24 @@ class Converter {
         else if (element instanceof HTMLInputElement) {
             if (/checkbox|radio/.test(element.type)) add(element.checked ? "☑" : "☐");
             else if (!/hidden|password/.test(element.type)) add(element.value);
-        } else if (style(element, "mso-list") === "ignore") {
+        } else if (styleOf(element, "mso-list") === "ignore") {
             // Word writes lists as paragraphs, each with its own number or sign.
-            const level = /level(\d)/.exec(style(element.closest("p") ?? element, "mso-list"))?.[1];
+            const level = /level(\d)/.exec(styleOf(element.closest("p") ?? element, "mso-list"))?.[1];
+            this.leftOut += element.textContent;
             this.#setBullet(element.textContent.trim().replace(/^\D?$/, "•"), Number(level ?? 1));
         } else if (/\b(sup|super|sub)\b/.test(position) && !element.querySelector("sup, sub")) {
-            const text = this.textOf(element.childNodes, { ...look, mark: "" }).replace(/\*\*|_/g, "");
-            add(
-                element.textContent
-                    .replace(/\s+/g, " ")
-                    .replace(/\S(.*\S)?/, () => shifted(text, position.includes("sup"))),
-            );
-            this.isRich = true;
+            this.#addShifted(element, look, position.includes("sup"));
         } else return false;
         return true;
+    }
+
+    #addShifted(element: Element, look: Look, isRaised: boolean): void {
+        const inner = new Converter(new PlainText(""), this.isExcel);
+        const signs = inner.textOf(element.childNodes, { ...look, mark: "" }).replace(/\*\*|_/g, "");
+        const text = element.textContent.replace(/\s+/g, " ").replace(/\S(.*\S)?/, () => shifted(signs, isRaised));
+
+        this.#runs.push({ text, source: inner.converted, mark: look.mark });
+        this.changesMeaning = true;
     }
 
     #addAddress(link: Element, { mark }: Look): void {
@@ -161,7 +198,7 @@ class Converter {
                 .flatMap((cell): Cell[] => {
                     const text = this.textOf([cell], this.#lookOf(row, look));
                     // Excel also spans the empty cells into which a long text reaches.
-                    if (this.markup.style(cell, "mso-ignore") === "colspan")
+                    if (styleOf(cell, "mso-ignore") === "colspan")
                         return Array.from({ length: cell.colSpan }, (_, column) => ({ text: column ? "" : text }));
                     return [
                         {
@@ -171,6 +208,9 @@ class Converter {
                         },
                     ];
                 });
+
+        for (const part of table.querySelectorAll("tr, td, th")) if (isHidden(part)) this.leftOut += part.textContent;
+        if (this.#bullet.trim()) this.#addLine("");
         if (table.caption) this.#add(table.caption, look);
         this.#lines.push(tableText(rows.flatMap((row, top) => (shown[top] ? [cellsOf(row, top)] : []))), "");
         this.isRich = true;
@@ -178,12 +218,22 @@ class Converter {
     }
 }
 
-/** Null if the plain text says the same. */
-export function convertClipboard(html: string, plain: string): string | null {
-    const markup = parseMarkup(html);
-    const converter = new Converter(markup, html.includes("office:excel"));
-    const text = converter.textOf([markup.body], { mark: "", font: "", keepsSpaces: false, depth: 0 });
-    return converter.isRich || plain === "" ? text : tableOfTabs(plain);
+/** Returns null if the plain text is as good. `onDoubt` is called if the result may differ from the original. */
+export function convertClipboard(html: string, plain: string, onDoubt?: () => void): string | null {
+    const { body } = parseMarkup(html);
+    const plainText = new PlainText(plain);
+    rewriteStyledTables(body, plainText);
+
+    const converter = new Converter(plainText, html.includes("office:excel"));
+    const text = converter.textOf([body], { mark: "", font: "", keepsSpaces: false, depth: 0 });
+
+    const isComplete = !plainText.hasMoreThan(converter.converted, converter.leftOut);
+    const losesColumns = TABLE_RULE.test(text) && !plain.includes("\t");
+    const isNeeded = plain === "" || converter.changesMeaning || plainText.joinsWords || losesColumns;
+    if ((isNeeded && !isComplete) || plainText.mayJoinNumbers || hasUncertainColumns(body)) onDoubt?.();
+
+    if (isNeeded || (converter.isRich && isComplete)) return withTablesOfTabs(text) ?? text;
+    return withTablesOfTabs(plain);
 }
 
 /** A table needs lines of its own. */

@@ -4,6 +4,8 @@ import { formatMarkdown } from "../../../model/markdown.ts";
 export interface Run {
     text: string;
     mark: "" | "~~" | "**" | "_";
+    /** The text in the HTML, unless the conversion has added this run. */
+    source?: string;
 }
 
 const translation = (from: string, to: string): Map<string, string> =>
@@ -16,6 +18,11 @@ const SYMBOL = translation(
     "αβχδεφγηικλμνοπθρστυωξψζΔΦΓΛΠΘΣΩΞΨ≤≥×÷≠≈←↑→↓∞•",
 );
 const WINGDINGS = translation("ßàáâçèéêûüýþ¨oJL§", "←→↑↓←→↑↓✗✓☒☑☐☐☺☹•");
+
+/** Whether the two would be read as one number if nothing stood between them. */
+export function formNumber(left: Run | undefined, right: Run): boolean {
+    return left?.mark === right.mark && /\d$/.test(left.text) && /^\d/.test(right.text);
+}
 
 export function shifted(text: string, isRaised: boolean): string {
     const signs = [...text].map((sign) => (isRaised ? RAISED : LOWERED).get(sign));

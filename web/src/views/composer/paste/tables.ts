@@ -13,6 +13,7 @@ export interface Cell {
 function escaped(text: string): string {
     const line = text
         .trim()
+        .replaceAll("\t", " ")
         .replaceAll("|", "\\|")
         .replace(/\s*\n\s*/g, " ↵ ");
     return line === JOINS_LEFT || line === JOINS_ABOVE ? `\`${line}\`` : line;
@@ -41,18 +42,4 @@ export function tableText(cells: readonly (readonly Cell[])[]): string {
     return grid
         .map((row) => `| ${widths.map((width, column) => (row[column] ?? "").padEnd(width)).join(" | ")} |`)
         .join("\n");
-}
-
-/** Cells between tabs, as remote desktops and clinical systems copy them. Null for indented or uneven lines. */
-export function tableOfTabs(plain: string): string | null {
-    const rows: Cell[][] = [[]];
-    for (const [, quoted, bare = "", end] of `${plain.replace(/\n+$/, "")}\n`.matchAll(
-        /(?:"(?=(?:[^"\n]|"")*\n)((?:[^"\t]|"")*)"|([^\t\n]*))([\t\n])/g,
-    )) {
-        rows.at(-1)!.push({ text: quoted?.replaceAll('""', '"') ?? bare });
-        if (end === "\n") rows.push([]);
-    }
-    rows.pop();
-    const hasColumns = rows.filter((row) => row.filter(({ text }) => text.trim()).length > 1).length > 1;
-    return hasColumns && rows.every((row) => row.length <= rows[0]!.length) ? tableText(rows) : null;
 }

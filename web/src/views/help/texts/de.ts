@@ -64,6 +64,26 @@ export const topics: readonly Topic[] = [
                 ],
             },
             {
+                heading: "Einen zweiten Anruf annehmen",
+                lines: [
+                    "Ein zweiter Anruf klopft an. Mit «Halten und annehmen» wartet die erste Person: Sie hört einen Ton, aber nichts von Ihnen. Mit «Wechseln» oder «Fortsetzen» kehren Sie zurück.",
+                ],
+            },
+            {
+                heading: "Andere dazuholen",
+                lines: [
+                    "«Bei allen klingeln» ruft eine ganze Gruppe an. Wählen Sie in einem Gespräch zu zweit «Mehr» und dann «Person hinzufügen». Die neue Person sieht Ihren Chat nicht.",
+                    "Ist Ihre Telefonanlage angebunden, kann die Leitung einer Besprechung «Telefone erlauben» und «Telefon anrufen» wählen. Solange ein Telefon teilnimmt, können Server und Telefonanlage mithören.",
+                ],
+            },
+            {
+                heading: "Wenn ein Anruf unterbrochen wird",
+                lines: [
+                    "Bleiben Sie dran: Ist das Netz innerhalb von zwei Minuten zurück, geht das Gespräch weiter. Wählen Sie nach dem Neuladen der Seite «Wieder teilnehmen».",
+                    "Wenn Sie einen gemeinsam genutzten Computer sperren, läuft Ihr Anruf weiter. Der gesperrte Bildschirm zeigt ihn an, und neue Anrufe klingeln auch dort.",
+                ],
+            },
+            {
                 heading: "Etwas für später aufheben",
                 lines: [
                     "Öffnen Sie das Menü einer Nachricht und wählen Sie «Für später speichern» oder «Erinnern». Beides finden Sie unter Ihrem Bild bei «Gespeicherte Nachrichten».",
@@ -142,6 +162,7 @@ export const topics: readonly Topic[] = [
             {
                 heading: "Ein Gerät hinzufügen",
                 lines: [
+                    "Für Ihr Telefon wählen Sie in den Einstellungen «Mein Telefon hinzufügen» und scannen den Code. Fragt eine App nach einem Wiederherstellungsschlüssel, finden Sie ihn auf dieser Seite. Setzen Sie Ihre Schlüssel nicht in einer App zurück.",
                     "Melden Sie sich mit Passwort oder Passkey an, oder wählen Sie «Mit dem Handy anmelden» und scannen Sie den Code. Ihre früheren Nachrichten öffnen sich von selbst.",
                     "Falls Alphorn eine Bestätigung des Geräts verlangt, verwenden Sie ein bisheriges Gerät, Ihre Passphrase oder Ihren Wiederherstellungsschlüssel.",
                 ],
@@ -250,6 +271,28 @@ export const topics: readonly Topic[] = [
                 heading: "Den Nachweis aufbewahren",
                 lines: [
                     "Wählen Sie nach der Freigabe «Nachweis exportieren» und archivieren Sie die Datei. Damit kann die Revision ohne den Server prüfen, wer welchen Text freigegeben hat.",
+                ],
+            },
+        ],
+    },
+    {
+        id: "folder",
+        title: "Notfallordner",
+        intro: "Ihr eigenes Telefon oder Ihr Computer speichert Pläne, Checklisten und Nummern. So haben Sie sie auch, wenn der Server ausfällt.",
+        sections: [
+            {
+                heading: "Den Ordner öffnen",
+                lines: [
+                    "Wählen Sie «Alarme», dann «Notfallordner». Tippen Sie auf eine Nummer, um anzurufen, oder wählen Sie «Drucken».",
+                    "Das Datum oben zeigt, wie alt Ihre Kopie ist. Sie wird nur bei offener App aktualisiert. Öffnen Sie die App deshalb regelmässig.",
+                    "Beim Abmelden wird der Ordner entfernt. Gemeinsam genutzte Computer speichern ihn nicht.",
+                ],
+            },
+            {
+                heading: "Ohne Verbindung antworten",
+                lines: [
+                    "Antworten, Hilferufe und Häkchen warten auf Ihrem Gerät. Lassen Sie die App offen: Sie sendet alles, sobald die Verbindung wieder steht.",
+                    "Bis dahin zeigt ein roter Hinweis, dass noch niemand etwas erhalten hat. Rufen Sie die Notfallnummer an, wenn Sie Hilfe brauchen.",
                 ],
             },
         ],

@@ -64,6 +64,26 @@ export const topics: readonly Topic[] = [
                 ],
             },
             {
+                heading: "Take a second call",
+                lines: [
+                    "A second call beeps. “Hold and answer” puts the first person on hold: they hear a tone, and nothing of you. “Swap” or “Resume” takes you back.",
+                ],
+            },
+            {
+                heading: "Bring others into a call",
+                lines: [
+                    "“Ring everybody” rings a whole group. In a call with one person, select “More”, then “Add a person”. The newcomer doesn’t see your chat.",
+                    "If your phone system is connected, the host of a meeting can select “Allow telephones” and “Call a phone”. While one takes part, the server and the phone system can hear the call.",
+                ],
+            },
+            {
+                heading: "If a call is interrupted",
+                lines: [
+                    "Stay on the line: if the network is back within two minutes, the call continues. After reloading the page, select “Rejoin”.",
+                    "Locking a shared computer doesn’t end your call. The locked screen shows it, and still rings for new ones.",
+                ],
+            },
+            {
                 heading: "Keep something for later",
                 lines: [
                     "Open the menu of a message and select “Save for later” or “Remind me”. You’ll find both under your picture, in “Saved messages”.",
@@ -142,6 +162,7 @@ export const topics: readonly Topic[] = [
             {
                 heading: "Add a device",
                 lines: [
+                    "For your phone, choose “Add my phone” in the settings, and scan the code. If an app asks for a recovery key, you find it on that page. Don’t reset your keys in an app.",
                     "Sign in with your password or passkey, or choose “Sign in with your phone” and scan the code. Your earlier messages open by themselves.",
                     "If Alphorn asks you to verify the device, use one that you already have, your passphrase or your recovery key.",
                 ],
@@ -250,6 +271,28 @@ export const topics: readonly Topic[] = [
                 heading: "Keep the proof",
                 lines: [
                     "When a request is approved, select “Export proof” and archive the file. With it, auditors can check who approved which text, without the server.",
+                ],
+            },
+        ],
+    },
+    {
+        id: "folder",
+        title: "Emergency folder",
+        intro: "Your own phone or computer stores plans, checklists and numbers, so that you have them when the server is down.",
+        sections: [
+            {
+                heading: "Open the folder",
+                lines: [
+                    "Select “Alerts”, then “Emergency folder”. Tap a number to call it, or select “Print” for a paper copy.",
+                    "The date at the top shows how old your copy is. It is updated while the app is open, so open the app regularly.",
+                    "Signing out removes the folder. Shared computers don’t store it.",
+                ],
+            },
+            {
+                heading: "Answer without a connection",
+                lines: [
+                    "Answers, calls for help and ticks wait on your device. Leave the app open: it sends them when the connection is back.",
+                    "Until then, a red notice says that nobody has received them. If you need help, call the emergency number.",
                 ],
             },
         ],

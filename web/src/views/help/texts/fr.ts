@@ -64,6 +64,26 @@ export const topics: readonly Topic[] = [
                 ],
             },
             {
+                heading: "Prendre un deuxième appel",
+                lines: [
+                    "Un bip signale un deuxième appel. Avec « Mettre en attente et répondre », la première personne entend une tonalité et ne vous entend plus. « Permuter » ou « Reprendre » vous ramène à elle.",
+                ],
+            },
+            {
+                heading: "Faire venir d’autres personnes",
+                lines: [
+                    "« Appeler tout le monde » appelle tout un groupe. Dans un appel à deux, cliquez sur « Plus », puis sur « Ajouter une personne ». Elle ne voit pas votre discussion.",
+                    "Si votre central téléphonique est raccordé, l’hôte d’une réunion peut choisir « Autoriser les téléphones » et « Appeler un téléphone ». Tant qu’un téléphone participe, le serveur et le central peuvent entendre l’appel.",
+                ],
+            },
+            {
+                heading: "Si un appel est interrompu",
+                lines: [
+                    "Restez en ligne : si le réseau revient dans les deux minutes, l’appel continue. Après avoir rechargé la page, cliquez sur « Rejoindre l’appel ».",
+                    "Verrouiller un ordinateur partagé ne met pas fin à votre appel. L’écran verrouillé l’affiche, et les nouveaux appels y sonnent aussi.",
+                ],
+            },
+            {
                 heading: "Garder quelque chose pour plus tard",
                 lines: [
                     "Ouvrez le menu d’un message et choisissez « Enregistrer pour plus tard » ou « Me le rappeler ». Vous retrouvez les deux sous votre photo, dans « Messages enregistrés ».",
@@ -142,6 +162,7 @@ export const topics: readonly Topic[] = [
             {
                 heading: "Ajouter un appareil",
                 lines: [
+                    "Pour votre téléphone, choisissez « Ajouter mon téléphone » dans les paramètres et scannez le code. Si une application demande une clé de récupération, vous la trouverez sur cette page. Ne réinitialisez pas vos clés dans une application.",
                     "Connectez-vous avec votre mot de passe ou votre clé d’accès, ou choisissez « Se connecter avec le téléphone » et scannez le code. Vos anciens messages s’ouvrent d’eux-mêmes.",
                     "Si Alphorn vous demande de vérifier l’appareil, utilisez un appareil que vous avez déjà, votre phrase secrète ou votre clé de récupération.",
                 ],
@@ -250,6 +271,28 @@ export const topics: readonly Topic[] = [
                 heading: "Conserver la preuve",
                 lines: [
                     "Une fois la demande validée, choisissez « Exporter la preuve » et archivez le fichier. Il permet aux auditeurs de vérifier, sans le serveur, qui a validé quel texte.",
+                ],
+            },
+        ],
+    },
+    {
+        id: "folder",
+        title: "Dossier d’urgence",
+        intro: "Votre téléphone ou votre ordinateur personnel enregistre les plans, les listes de contrôle et les numéros. Vous les avez ainsi même si le serveur est en panne.",
+        sections: [
+            {
+                heading: "Ouvrir le dossier",
+                lines: [
+                    "Choisissez « Alertes », puis « Dossier d’urgence ». Touchez un numéro pour l’appeler, ou choisissez « Imprimer ».",
+                    "La date en haut indique l’âge de votre copie. Elle n’est mise à jour que si l’application est ouverte : ouvrez-la régulièrement.",
+                    "La déconnexion supprime le dossier. Les ordinateurs partagés ne l’enregistrent pas.",
+                ],
+            },
+            {
+                heading: "Répondre sans connexion",
+                lines: [
+                    "Les réponses, les demandes d’aide et les cases cochées attendent sur votre appareil. Laissez l’application ouverte : elle les envoie au retour de la connexion.",
+                    "D’ici là, un avis rouge indique que personne ne les a reçues. Si vous avez besoin d’aide, appelez le numéro d’urgence.",
                 ],
             },
         ],

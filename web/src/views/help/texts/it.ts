@@ -64,6 +64,26 @@ export const topics: readonly Topic[] = [
                 ],
             },
             {
+                heading: "Rispondere a una seconda chiamata",
+                lines: [
+                    "Un segnale acustico annuncia la seconda chiamata. Con «Metti in attesa e rispondi», la prima persona sente un tono e non sente più te. Con «Scambia» o «Riprendi» torni da lei.",
+                ],
+            },
+            {
+                heading: "Coinvolgere altre persone",
+                lines: [
+                    "«Chiama tutti» chiama un intero gruppo. In una chiamata a due, seleziona «Altro» e poi «Aggiungi una persona». La nuova persona non vede la vostra chat.",
+                    "Se il centralino è collegato, chi conduce una riunione può selezionare «Consenti i telefoni» e «Chiama un telefono». Finché partecipa un telefono, il server e il centralino possono sentire la chiamata.",
+                ],
+            },
+            {
+                heading: "Se una chiamata si interrompe",
+                lines: [
+                    "Resta in linea: se la rete torna entro due minuti, la chiamata continua. Dopo aver ricaricato la pagina, seleziona «Rientra».",
+                    "Bloccare un computer condiviso non chiude la chiamata. La schermata di blocco la mostra, e le nuove chiamate squillano anche lì.",
+                ],
+            },
+            {
                 heading: "Tenere qualcosa per dopo",
                 lines: [
                     "Apri il menu di un messaggio e seleziona «Salva per dopo» o «Ricordamelo». Trovi entrambi sotto la tua foto, in «Messaggi salvati».",
@@ -139,6 +159,7 @@ export const topics: readonly Topic[] = [
             {
                 heading: "Aggiungere un dispositivo",
                 lines: [
+                    "Per il telefono, scegli «Aggiungi il mio telefono» nelle impostazioni e scansiona il codice. Se un’app chiede una chiave di recupero, la trovi in quella pagina. Non reimpostare le chiavi in un’app.",
                     "Accedi con la password o la passkey, oppure scegli «Accedi con il telefono» e scansiona il codice. I messaggi precedenti si aprono da soli.",
                     "Se Alphorn ti chiede di verificare il dispositivo, usane uno che hai già, la passphrase o la chiave di recupero.",
                 ],
@@ -247,6 +268,28 @@ export const topics: readonly Topic[] = [
                 heading: "Conservare la prova",
                 lines: [
                     "Quando la richiesta è approvata, seleziona «Esporta la prova» e archivia il file. Permette ai revisori di verificare, senza il server, chi ha approvato quale testo.",
+                ],
+            },
+        ],
+    },
+    {
+        id: "folder",
+        title: "Cartella di emergenza",
+        intro: "Il tuo telefono o computer personale salva piani, liste di controllo e numeri, così li hai anche quando il server non funziona.",
+        sections: [
+            {
+                heading: "Aprire la cartella",
+                lines: [
+                    "Scegli «Allarmi», poi «Cartella di emergenza». Tocca un numero per chiamarlo, oppure scegli «Stampa».",
+                    "La data in alto indica a quando risale la tua copia. Si aggiorna solo con l’app aperta, quindi aprila regolarmente.",
+                    "Uscendo dall’account la cartella viene rimossa. I computer condivisi non la salvano.",
+                ],
+            },
+            {
+                heading: "Rispondere senza connessione",
+                lines: [
+                    "Risposte, richieste di aiuto e spunte restano in attesa sul tuo dispositivo. Lascia aperta l’app: le invia quando torna la connessione.",
+                    "Fino ad allora un avviso rosso indica che nessuno le ha ricevute. Se ti serve aiuto, chiama il numero di emergenza.",
                 ],
             },
         ],

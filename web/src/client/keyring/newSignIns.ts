@@ -1,13 +1,15 @@
 /**
  * New sign-ins to the account that the user has not confirmed. Each device asks by itself, because somebody who has
- * stolen the password could confirm a sign-in for all others.
+ * stolen the password could confirm a sign-in for all others. For the time between two sessions, the keyring has a list.
  */
-import { newSignIns, signInKey } from "../../model/newSignIns.ts";
+import { newSignIns, signInKey, type SeenSignIns } from "../../model/newSignIns.ts";
 import { Store } from "../../model/store.ts";
 import type { AlphornClient } from "../client.ts";
 import { watchOwnDevices } from "../sdk/ownDevices.ts";
-import type { Device } from "./devices.ts";
-import { openVault } from "./session.ts";
+import type { Device } from "../session/devices.ts";
+import { openVault } from "../session/session.ts";
+import { privateMasterKey } from "../sdk/crypto.ts";
+import { readSealed, writeSealed } from "./storage.ts";
 import { logged } from "../../model/failureLog.ts";
 
 const CONFIRMED_ENTRY = "confirmed-devices";
@@ -17,6 +19,10 @@ const COMPLETE_ENTRY = "confirmed-devices-complete";
 export class NewSignIns extends Store<readonly Device[]> {
     #confirmed: ReadonlySet<string> | null = null;
     #isComplete = true;
+    #seen: SeenSignIns | undefined;
+    /** What the keyring's list was last compared with. */
+    #compared = "";
+    #comparing: Promise<void> = Promise.resolve();
 
     constructor(private readonly client: AlphornClient) {
         super([]);
@@ -32,6 +38,7 @@ export class NewSignIns extends Store<readonly Device[]> {
         synced.subscribe(() => devices.getSnapshot() === null && load());
         void this.#readConfirmed().finally(() => {
             devices.subscribe(() => this.#update());
+            this.client.security.subscribe(() => this.#update());
             this.client.recognisedDevice.subscribe(() => this.#update());
             this.#update();
         });
@@ -56,9 +63,38 @@ export class NewSignIns extends Store<readonly Device[]> {
         this.#isComplete = (await vault.get(COMPLETE_ENTRY)) !== null;
     }
 
+    /** Reads the keyring's list, and adds what was confirmed here. */
+    async #compareSeen(): Promise<void> {
+        const { sdk, security, session } = this.client;
+        const devices = this.client.devices.getSnapshot() ?? [];
+        const startedAt = devices.find((one) => one.isCurrent)?.createdAt;
+        if (!startedAt || security.getSnapshot().state === "unknown") return;
+
+        const masterKey = await privateMasterKey(sdk);
+        const own = [...(this.#confirmed ?? [])];
+        const compared = JSON.stringify([masterKey !== null, own]);
+        if (compared === this.#compared) return;
+
+        const stored = masterKey ? await readSealed<SeenSignIns>(sdk, "devices", masterKey) : null;
+        const hasNeverLooked = masterKey && session.fresh && !security.getSnapshot().isNewIdentity;
+        const confirmed = devices.map(signInKey).filter((key) => own.includes(key) || stored?.confirmed.includes(key));
+        const seen = { since: stored?.since ?? (hasNeverLooked ? 0 : startedAt), confirmed: confirmed.sort() };
+        this.#seen = seen;
+        this.#publish();
+
+        if (masterKey && JSON.stringify(seen) !== JSON.stringify(stored))
+            await writeSealed(sdk, "devices", masterKey, seen);
+        this.#compared = compared;
+    }
+
     #update(): void {
+        this.#comparing = this.#comparing.then(() => this.#compareSeen()).catch(logged("newSignIns"));
+        this.#publish();
+    }
+
+    #publish(): void {
         const devices = this.client.devices.getSnapshot();
-        const found = newSignIns(devices ?? [], this.#confirmed ?? new Set());
+        const found = newSignIns(devices ?? [], this.#confirmed ?? new Set(), this.#seen);
         const isRecognised = ({ id, verified, createdAt, signedInAt }: Device): boolean =>
             signedInAt === createdAt &&
             (id === this.client.recognisedDevice.getSnapshot() || (!this.#isComplete && verified === true));
