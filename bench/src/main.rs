@@ -25,6 +25,7 @@ mod stages;
 mod start;
 mod streams;
 mod target;
+mod telephones;
 
 /// Measures an Alphorn server over HTTP and compares the results with their targets.
 #[derive(Debug, Parser)]
@@ -73,6 +74,8 @@ enum Measure {
     Idle(idle::IdleArgs),
     /// One large call: packets per processor second, delay and losses.
     Call(calls::CallArgs),
+    /// Telephones in one meeting: processor time, added delay and memory (needs espeak-ng).
+    Telephones(telephones::TelephoneArgs),
     /// Memory of a server without activity.
     Rest(rest::RestArgs),
     /// The first sync of an account in many large rooms.
@@ -103,6 +106,7 @@ async fn main() -> Result<()> {
         Measure::Send(arguments) => Box::pin(send::run(&cli.target, &arguments)).await?,
         Measure::Idle(arguments) => Box::pin(idle::run(&cli.target, &arguments)).await?,
         Measure::Call(arguments) => Box::pin(calls::run(&cli.target, &arguments)).await?,
+        Measure::Telephones(arguments) => Box::pin(telephones::run(&cli.target, &arguments)).await?,
         Measure::Rest(arguments) => Box::pin(rest::run(&cli.target, &arguments)).await?,
         Measure::InitialSync(arguments) => Box::pin(initial_sync::run(&cli.target, &arguments)).await?,
         Measure::Size(arguments) => Box::pin(size::run(&cli.target, &arguments)).await?,

@@ -117,7 +117,7 @@ async fn populate(
     Ok(everybody.clone())
 }
 
-async fn administrator(server: &Server) -> Result<User> {
+pub(crate) async fn administrator(server: &Server) -> Result<User> {
     let name = population::fresh_prefix("admin");
     let user = server.register(&name).await;
     let output = server.run_async(&["user", "admin", &name]).await;

@@ -8,6 +8,7 @@ mod crisis;
 mod desktops;
 mod gateways;
 mod mail_servers;
+mod offline;
 mod outage;
 mod reach;
 mod readiness;

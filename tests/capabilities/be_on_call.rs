@@ -1,10 +1,13 @@
 //! Rotas decide whom alerts reach, other systems raise alerts and learn of them, and a watcher notices a dead server. The
 //! tests judge what arrives at clients, gateways and receivers.
 
+mod mail_devices;
 mod mails;
 mod rosters;
 mod rotas;
 mod sources;
+mod systems;
+mod teaching;
 mod watcher;
 mod webhooks;
 mod zones;

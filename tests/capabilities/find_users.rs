@@ -240,3 +240,21 @@ async fn only_a_few_direct_chats_with_the_same_person_open_without_an_invitation
     let count = |membership: &str| sync["rooms"][membership].as_object().map_or(0, serde_json::Map::len);
     assert_eq!((count("join"), count("invite")), (5, 3));
 }
+
+#[tokio::test]
+async fn the_list_of_colleagues_shows_each_change_at_once() {
+    let server = organisation().await;
+    let alice = server.register("alice").await;
+    let people = async || alice.get("/_alphorn/v1/people").await.expect_ok()["people"].take();
+    assert!(people().await.get(1).is_none());
+
+    let bob = server.register("bob").await;
+    assert_eq!(people().await[1]["profile"], json!({"displayname": "bob"}));
+
+    let role = format!("/_matrix/client/v3/profile/{}/io.alphorn.role", segment(&bob.user_id));
+    bob.put(&role, json!({"io.alphorn.role": "Porter"})).await.expect_ok();
+    assert_eq!(people().await[1]["profile"]["io.alphorn.role"], "Porter");
+
+    bob.sync(None).await;
+    assert_eq!(people().await[1]["presence"], "online");
+}

@@ -174,3 +174,24 @@ async fn check_reports(server: &Server, user: &User) {
         }
     }
 }
+
+#[tokio::test]
+async fn a_tick_that_has_waited_keeps_its_time_and_undoes_no_later_one() {
+    let (_server, _providers, officer, [anna]) = hospital("").await;
+    let template = json!({
+        "name": "Power", "severity": "critical", "update_seconds": 3_600,
+        "roles": [{ "name": "Lead" }], "checklist": [{ "text": "Start the generator", "role": 0 }],
+    });
+    officer.put(&format!("{ALERTS}/incident_templates/power"), template).await.expect_ok();
+    officer.put(INCIDENT, json!({ "template": "power", "title": "Dark" })).await.expect_ok();
+    change(&officer, json!({ "kind": "assign_task", "task": 0, "user": anna.user_id })).await.expect_ok();
+    until("she takes part", async || anna.get(INCIDENT).await.status == 200).await;
+    let done_at = officer.get(INCIDENT).await.expect_ok()["incident"]["opened_at"].as_u64().unwrap() + 1;
+    let tick = |done: bool| json!({ "kind": "check_task", "task": 0, "done": done });
+
+    officer.put(&format!("{INCIDENT}/entries/a?done_at={done_at}"), tick(true)).await.expect_ok();
+    assert_eq!(officer.get(INCIDENT).await.expect_ok()["checklist"][0]["done_at"], done_at);
+
+    change(&anna, tick(false)).await.expect_ok();
+    officer.put(&format!("{INCIDENT}/entries/b?done_at={done_at}"), tick(true)).await.expect_status(409);
+}

@@ -153,12 +153,19 @@ async fn colleagues_wait_only_where_anybody_can_register() {
 }
 
 #[tokio::test]
-async fn the_document_of_the_api_is_up_to_date() {
-    let document = Server::start().await.get(&format!("{API}/openapi.json")).await.expect_ok();
-    let document = serde_json::to_string_pretty(&document).unwrap() + "\n";
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/meetings-api.openapi.json");
-    if std::env::var_os("ALPHORN_WRITE_DOCS").is_some() {
-        std::fs::write(path, &document).unwrap();
+async fn the_documents_of_the_apis_are_up_to_date() {
+    let server = Server::start().await;
+    for (base, name) in [("", "meetings"), ("/telephones", "conferences")] {
+        let document = server.get(&format!("{API}{base}/openapi.json")).await.expect_ok();
+        let document = serde_json::to_string_pretty(&document).unwrap() + "\n";
+
+        let path = format!("{}/../docs/{name}-api.openapi.json", env!("CARGO_MANIFEST_DIR"));
+        if std::env::var_os("ALPHORN_WRITE_DOCS").is_some() {
+            std::fs::write(&path, &document).unwrap();
+        }
+        assert!(
+            std::fs::read_to_string(path).unwrap() == document,
+            "run this test with ALPHORN_WRITE_DOCS=1"
+        );
     }
-    assert!(std::fs::read_to_string(path).unwrap() == document, "run this test with ALPHORN_WRITE_DOCS=1");
 }

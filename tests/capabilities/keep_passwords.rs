@@ -97,3 +97,40 @@ async fn an_organisation_leaves_other_programs_only_app_passwords() {
     anna.delete(&format!("{path}/{}", list["app_passwords"][0]["id"].as_str().unwrap())).await.expect_ok();
     login(&server, "anna", app).await.expect_status(403);
 }
+
+#[tokio::test]
+async fn an_app_password_changes_neither_the_password_nor_the_locks_of_its_account() {
+    let server = Server::start().await;
+    let (anna, ben) = (register(&server, "anna", SECRET).await, register(&server, "ben", SECRET).await);
+    assert!(server.run_async(&["user", "admin", "anna"]).await.status.success());
+    let created = anna
+        .post(&format!("{API}/app-passwords"), json!({ "name": "Script", "auth": auth("anna", SECRET) }))
+        .await
+        .expect_ok();
+    let session = login(&server, "anna", created["password"].as_str().unwrap()).await.expect_ok();
+    let script = User::from_login(server.client(), &session).unwrap();
+
+    let data = format!("/_matrix/client/v3/user/{}/account_data", anna.user_id);
+    script.put(&format!("{data}/io.alphorn.keyring.password"), json!({})).await.expect_status(403);
+    script.put(&format!("{data}/org.example.state"), json!({})).await.expect_ok();
+    script.put(&format!("{data}/m.secret_storage.default_key"), json!({})).await.expect_ok();
+    anna.put(&format!("{data}/io.alphorn.keyring.secrets"), json!({})).await.expect_ok();
+    script.put(&format!("{data}/m.secret_storage.default_key"), json!({})).await.expect_status(403);
+    script.delete("/_matrix/client/v3/room_keys/keys?version=1").await.expect_status(403);
+
+    for (person, status) in [(&anna, 403), (&ben, 200)] {
+        let path = format!("/_alphorn/admin/v1/people/{}", person.user_id);
+        script.put(&format!("{path}/password"), json!({ "password": SECRET })).await.expect_status(status);
+        script.post(&format!("{path}/invitation"), json!({})).await.expect_status(status);
+    }
+}
+
+#[tokio::test]
+async fn a_browser_can_report_that_it_has_sent_the_password_before() {
+    let server = Server::start().await;
+    let anna = register(&server, "anna", SECRET).await;
+
+    login(&server, "anna", &SECRET.replace("alphorn1", "alphorn1-seen")).await.expect_ok();
+
+    assert!(is_seen(&anna).await);
+}

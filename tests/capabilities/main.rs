@@ -60,6 +60,7 @@ mod receive_push_notifications;
 mod recover_history;
 mod register;
 mod restore_from_a_backup;
+mod ring_people;
 mod ring_phones;
 mod schedule_events;
 mod search_messages;

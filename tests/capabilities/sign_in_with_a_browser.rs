@@ -156,7 +156,7 @@ async fn nobody_is_redirected_to_an_address_that_they_have_not_seen() {
         "https://example.org@evil.example/",
         "https://example.org/#fragment",
         "http://example.org/",
-        "http://localhost:1234/",
+        "http://localhost.evil.example/",
         "org.evil.app:/",
         "org.example.app://host",
         "javascript:alert(1)",

@@ -1,5 +1,7 @@
 //! Users verify devices and each other with cross-signing keys and signatures.
 
+mod resets;
+
 use alphorn_tests::{Server, User, server::PASSWORD};
 use ruma_common::{CanonicalJsonObject, serde::Base64};
 use ruma_signatures::{Ed25519KeyPair, sign_json};

@@ -185,6 +185,33 @@ async fn permissions_granted_on_one_node_apply_on_all_nodes() {
     ben.post(&join, json!({})).await.expect_error(403, "M_FORBIDDEN");
 }
 
+#[tokio::test]
+async fn a_node_that_lags_knows_the_files_that_another_has_just_accepted() {
+    const LAG: Duration = Duration::from_millis(300);
+    let nodes = Nodes::builder().proxies().try_start().await.unwrap();
+    let alice = nodes.register("alice").await;
+    let elsewhere = alice.with_client(nodes.client(1));
+
+    nodes.block(1);
+    let uploaded = alice.upload("text/plain", "the plan").await;
+    let reserved = alice.post("/_matrix/media/v1/create", json!({})).await.expect_ok();
+    let download = uploaded.replace("mxc://", "/_matrix/client/v1/media/download/");
+    let upload = reserved["content_uri"].as_str().unwrap().replace("mxc://", "/_matrix/media/v3/upload/");
+
+    let (file, stored, ()) = tokio::join!(
+        elsewhere.get(&download),
+        elsewhere.raw(http::Method::PUT, &upload, &[], "the map".into()),
+        async {
+            tokio::time::sleep(LAG).await;
+            nodes.unblock(1);
+        }
+    );
+
+    // On a very slow machine, the node gives up and sends the client to another.
+    assert!(file.bytes == "the plan" || file.status == 503, "{}", file.summary());
+    assert!(stored.status == 200 || stored.status == 503, "{}", stored.summary());
+}
+
 /// Returns the immediate sliding sync response, or `None` if the node does not know the connection.
 async fn sliding_sync(user: &User, pos: Option<&str>) -> Option<Value> {
     let pos = pos.map_or_else(String::new, |pos| format!("&pos={}", segment(pos)));

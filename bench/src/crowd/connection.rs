@@ -15,8 +15,8 @@ use tokio::time::{Instant, sleep};
 use super::CLIENT;
 use crate::population::ok;
 
-/// Somebody whose request is refused for this long is locked out. One without any response ends the run sooner.
-const PATIENCE: Duration = Duration::from_secs(300);
+/// An overloaded server may put read marks off for the whole run. Sign-ins, messages and answers have shorter limits of their own.
+const PATIENCE: Duration = Duration::from_secs(1_800);
 const RETRY_MS: u64 = 1_000;
 
 pub(super) struct Connection {

@@ -29,6 +29,9 @@ const ANNOUNCEMENT_MARGIN: Duration = Duration::from_secs(5);
 /// The time for the alert, and that after the failure.
 const PHASE_TIME: Duration = Duration::from_secs(30);
 
+/// Late sign-ins are reported in steps of this size.
+const SIGN_INS_PER_STEP: usize = 100;
+
 #[derive(Args, Debug)]
 pub(crate) struct MorningArgs {
     /// The number of people, a multiple of 20.
@@ -40,6 +43,9 @@ pub(crate) struct MorningArgs {
     /// How long all of them work before the alert.
     #[arg(long, default_value_t = 120)]
     work_seconds: u64,
+    /// The average time between two messages of a person.
+    #[arg(long, default_value_t = SECONDS_PER_MESSAGE)]
+    seconds_per_message: f64,
     /// Use three machines, one of which is killed for good, instead of one server that is killed and starts again.
     #[arg(long)]
     cluster: bool,
@@ -57,12 +63,10 @@ pub(crate) async fn run(target: &TargetArgs, arguments: &MorningArgs) -> Result<
     let own_cpu_before = process::cpu_time(std::process::id())?;
     let sign_in_time = Duration::from_secs(arguments.sign_in_seconds);
     world.open_doors(sign_in_time);
-    world.message_rate.set(as_float(arguments.people) / SECONDS_PER_MESSAGE);
+    world.message_rate.set(as_float(arguments.people) / arguments.seconds_per_message);
     announce_regularly(&world);
     world.run_until(deployment, started + sign_in_time).await?;
-    world
-        .until(deployment, "all had signed in", || world.sign_ins.borrow().count() == arguments.people)
-        .await?;
+    wait_for_sign_ins(&world, deployment).await?;
 
     eprintln!("all have signed in after {} s", started.elapsed().as_secs());
     report.add_measurement("all have signed in after", started.elapsed().as_secs_f64(), "s");
@@ -100,6 +104,17 @@ pub(crate) async fn run(target: &TargetArgs, arguments: &MorningArgs) -> Result<
         "all are signed in, and every acknowledged message, key, read mark and answer is stored",
     );
     Ok(report)
+}
+
+/// A machine that is too slow shows in the report. The run fails only if the sign-ins stop.
+async fn wait_for_sign_ins(world: &World, deployment: &mut Deployment) -> Result<()> {
+    let count = || world.sign_ins.borrow().count();
+    while count() < world.people.len() {
+        let next = (count() + SIGN_INS_PER_STEP).min(world.people.len());
+        eprintln!("{} have signed in", count());
+        world.until(deployment, &format!("{next} had signed in"), || count() >= next).await?;
+    }
+    Ok(())
 }
 
 fn announce_regularly(world: &Rc<World>) {

@@ -7,6 +7,7 @@ use alphorn_tests::segment;
 use anyhow::{Result, ensure};
 use bytes::Bytes;
 use http::{Method, StatusCode};
+use serde::Deserialize;
 use serde_json::json;
 use tokio::time::{Instant, sleep};
 
@@ -36,7 +37,7 @@ const READS_BEFORE: &[(usize, &str)] = &[
     (1, "login"),
 ];
 const READS_AFTER: &[(usize, &str)] = &[
-    (5, "room_keys/version"),
+    (6, "room_keys/version"),
     (1, "room_keys/version/1"),
     (1, "room_keys/keys?version=1"),
     (3, "user/{user}/account_data/io.alphorn.keyring.password"),
@@ -44,18 +45,20 @@ const READS_AFTER: &[(usize, &str)] = &[
     (2, "user/{user}/account_data/io.alphorn.keyring.secrets"),
     (2, "user/{user}/account_data/io.alphorn.keyring.consents"),
     (1, "user/{user}/account_data/io.alphorn.keyring.missing"),
-    (1, "user/{user}/account_data/m.secret_storage.default_key"),
+    (1, "user/{user}/account_data/io.alphorn.keyring.devices"),
+    (1, "user/{user}/account_data/io.alphorn.keyring.storage_key"),
+    (2, "user/{user}/account_data/m.secret_storage.default_key"),
     (1, "joined_rooms"),
     (1, "pushrules/"),
     (3, "capabilities"),
     (2, "profile/{user}"),
-    (4, "devices"),
+    (5, "devices"),
     (1, "voip/turnServer"),
     (1, "/_matrix/client/v1/media/config"),
     (1, "/_matrix/client/unstable/org.matrix.msc4143/rtc/transports"),
     (2, "/_matrix/client/unstable/org.matrix.msc4140/delayed_events"),
     (1, "/_matrix/client/unstable/org.matrix.msc1763/retention/configuration"),
-    (3, "/_matrix/client/unstable/io.alphorn.recovery/officers"),
+    (2, "/_matrix/client/unstable/io.alphorn.recovery/officers"),
     (2, "/_alphorn/v1/compliance/me"),
     (2, "/_alphorn/v1/compliance/classes"),
     (2, "/_alphorn/v1/compliance/content-rules"),
@@ -63,6 +66,11 @@ const READS_AFTER: &[(usize, &str)] = &[
     (2, "/_alphorn/v1/alerts/inbox"),
     (2, "/_alphorn/v1/meetings"),
 ];
+
+#[derive(Deserialize)]
+struct PageOfPeople {
+    next_batch: Option<String>,
+}
 
 impl Person {
     pub(super) async fn sign_in(&self, world: &Rc<World>) -> Result<()> {
@@ -80,6 +88,24 @@ impl Person {
         self.read_dehydrated_device(world).await?;
         self.open_rooms(world).await?;
         world.sign_ins.borrow_mut().add(started.elapsed());
+
+        self.store_emergency_folder().await
+    }
+
+    async fn store_emergency_folder(&self) -> Result<()> {
+        let folder = self.connection.get("/_alphorn/v1/alerts/folder").await?;
+        self.connection.fetch("/_alphorn/v1/alerts/incidents").await?;
+
+        let mut next_batch = Some(String::new());
+        while let Some(from) = next_batch {
+            let path = format!("/_alphorn/v1/people?from={}", segment(&from));
+            let response = self.connection.send(Method::GET, &path, Bytes::new()).await?;
+            ensure!(response.status == StatusCode::OK, "the list of people: {}", response.summary());
+            next_batch = serde_json::from_slice::<PageOfPeople>(&response.bytes)?.next_batch;
+        }
+
+        let copy = json!({ "version": folder["version"] });
+        self.connection.put("/_alphorn/v1/alerts/folder/copy", copy).await?;
         Ok(())
     }
 

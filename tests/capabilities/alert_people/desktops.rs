@@ -86,11 +86,10 @@ async fn each_computer_has_its_own_link_which_opens_only_alerts() {
 }
 
 #[tokio::test]
-async fn a_call_rings_until_it_is_picked_up_and_never_for_the_caller() {
+async fn a_first_call_rings_until_it_is_picked_up_and_never_for_the_caller() {
     let (server, _providers, _officer, [anna, ben]) = hospital("").await;
     let (annas, bens) = (Desktop::pair(&server, &anna, "a").await, Desktop::pair(&server, &ben, "b").await);
     let room = ben.create_room(json!({ "invite": [anna.user_id], "preset": "trusted_private_chat" })).await;
-    anna.join(&room).await;
     let join = async |user: &User| {
         user.send_state(
             &room,
@@ -101,6 +100,7 @@ async fn a_call_rings_until_it_is_picked_up_and_never_for_the_caller() {
         .await
     };
     assert_eq!(annas.after(join(&ben)).await["call"]["room_id"], room);
+    anna.join(&room).await;
     assert_eq!(annas.after(join(&anna)).await["call"], Value::Null);
     assert_eq!(bens.sync(&Value::Null).await.expect_ok()["state"]["call"], Value::Null);
 }

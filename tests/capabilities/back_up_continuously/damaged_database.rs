@@ -63,6 +63,7 @@ async fn the_scrub_finds_damage_and_one_command_mends_it_and_names_the_loss() {
     anna.send_text(&room, "4 meanwhile").await;
     assert_eq!(anna.sync(None).await.to_string().matches("A message is damaged on the server").count(), 2);
     assert_eq!(texts(&anna, &room).await.len(), 4);
+    assert!(error_of(&server, &format!("export --format slack {path}/slack.zip")).await.contains("checksum"));
     let saved = || std::fs::read_to_string(server.data_dir().join("scrub.json")).unwrap_or_default();
     until("the damage is remembered", async || saved().contains("checksum")).await;
     server.stop().await;

@@ -113,3 +113,61 @@ async fn a_year_of_a_hundred_people_fits() {
     let list = officer.get(&format!("{ALERTS}/rotas")).await.expect_ok();
     assert!(matches!(list["rotas"][0]["people"].as_array().unwrap().len(), 33 | 34), "{list}");
 }
+
+#[tokio::test]
+async fn a_new_kind_of_event_alerts_more_people_until_the_planner_answers() {
+    let (mut server, _providers, officer, [anna, ben]) =
+        hospital("[alerts]\nwebhook_internal_hosts = ['127.0.0.1']").await;
+    remove_layers(&officer).await;
+    let program = Mock::start().await.unwrap();
+    let calendar = |titles: &[&str]| {
+        let event = |title| {
+            format!(
+                "BEGIN:VEVENT\nSUMMARY:{title}\nDTSTART:20260101T080000Z\nDURATION:P1D\nRRULE:FREQ=DAILY\nEND:VEVENT"
+            )
+        };
+        format!("BEGIN:VCALENDAR\n{}\nEND:VCALENDAR", titles.iter().map(event).collect::<Vec<_>>().join("\n"))
+    };
+    program.respond_with(move |_| (200, calendar(&["On call: nurse0"])));
+    officer.put(ROSTER, json!({ "url": format!("http://{}/duty.ics", program.address) })).await.expect_ok();
+
+    program.respond_with(move |_| (200, calendar(&["Vacation: nurse0", "Holiday on call: nurse1"])));
+    server.kill();
+    server.start_again().await;
+    wait_for_chat(&officer, "Holiday on call").await;
+    let mut everybody = [&anna.user_id, &ben.user_id, &officer.user_id];
+    everybody.sort();
+    assert_eq!(officer.get(ROTA).await.expect_ok()["on_duty"], json!(everybody));
+
+    officer
+        .put(ROSTER, json!({ "codes": [{ "code": "Holiday on call", "on_duty": true }] }))
+        .await
+        .expect_ok();
+    let rota = officer.get(ROTA).await.expect_ok();
+    assert_eq!(json!([rota["on_duty"], rota["roster"]["error"]]), json!([[ben.user_id], null]));
+}
+
+#[tokio::test]
+async fn the_choices_of_a_planner_serve_the_command_line() {
+    let (server, _providers, officer, [_, ben]) = hospital("").await;
+    remove_layers(&officer).await;
+    let list = |days: &[i64]| {
+        days.iter().fold("Date,Name,Stand-in".to_owned(), |text, ahead| {
+            format!("{text}\n{},nurse0,nurse1", day(*ahead))
+        })
+    };
+    let columns = json!([{ "index": 1, "role": "left_out" }, { "index": 2, "role": "name" }]);
+    let roster = json!({ "files": [{ "name": "a.csv", "text": list(&[0, 1, 2, 3]) }], "layouts": [{ "sheet": "a.csv", "columns": columns }] });
+    let result = officer.put(ROSTER, roster).await.expect_ok();
+    assert_eq!(result["tonight"]["after"][0]["people"], json!([ben.user_id]));
+
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, list(&[1, 2])).unwrap();
+    let import = format!("oncall import icu {} --from {}", file.path().display(), officer.user_id);
+    let preview = run(&server, &format!("{import} --dry-run")).await;
+    for part in ["0 shifts added, 0 removed", "left-out", "Its other days stay"] {
+        assert!(preview.contains(part), "{preview}");
+    }
+    let done = run(&server, &format!("{import} --first-day {} --last-day {}", day(1), day(9))).await;
+    assert!(done.contains("0 shifts added, 1 removed"), "{done}");
+}

@@ -11,12 +11,12 @@ use serde_json::json;
 
 use super::{add_source, hospital, recipients, run};
 
-async fn call(server: &Server, id: &str, token: &str, body: impl ToString) -> Response {
+pub(super) async fn call(server: &Server, id: &str, token: &str, body: impl ToString) -> Response {
     let path = format!("{ALERTS}/sources/{id}/signals?access_token={token}");
     server.client().send(Method::POST, &path, None, &[], body.to_string().into()).await.unwrap()
 }
 
-async fn report(server: &Server, id: &str, token: &str, body: impl ToString) {
+pub(super) async fn report(server: &Server, id: &str, token: &str, body: impl ToString) {
     let response = call(server, id, token, body).await;
     assert!(response.bytes == "ok", "{}", response.summary());
 }

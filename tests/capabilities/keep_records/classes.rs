@@ -2,11 +2,13 @@
 
 use std::time::Duration;
 
+use alphorn_tests::caller::{Caller, Role, request_token};
 use alphorn_tests::{Server, User, alerts::until, archive::command, sites::Sites, user::room_path};
 use http::Method;
 use serde_json::{Value, json};
 
 use super::{ADMIN, API, Attachment, Office, change, confirm, expire, preview, segment};
+use crate::ring_people::{enter_call, hang_up};
 
 const YEAR: u64 = 365 * 24 * 3_600_000;
 
@@ -215,4 +217,38 @@ async fn other_servers_receive_nothing_after_a_class_has_become_local() {
         until("a later message arrives", async || shows(&ben, &canteen, text).await).await;
     }
     assert!(!shows(&ben, &ward, "after").await);
+}
+
+#[tokio::test]
+async fn a_class_ends_and_forbids_calls_until_two_people_allow_them() {
+    let office =
+        Office::on(Server::builder().config("[calls]\nlisten = \"127.0.0.1:0\"\n").start().await).await;
+    let anna = office.server.register("anna").await;
+    let open = save("desk", &json!({ "name": "Desk" }));
+    change(&office.rita, &open).await.expect_ok();
+    let room = anna.create_room(json!({ "io.alphorn.class": "desk" })).await;
+    enter_call(&anna, &room).await;
+    let token = request_token(&anna, &room).await;
+    let caller = Caller::join(office.server.address(), &token, Role::Speaker, |_| {}).await;
+
+    command(&office.server, &["class", "save", "desk", "--name", "Desk", "--forbid-calls"]).await;
+    until("the call ends", async || caller.has_ended()).await;
+    hang_up(&anna, &room).await;
+
+    // A script that does not know the field only proposes to allow calls.
+    let proposal = change(&office.rita, &open).await.expect_ok();
+    let request = json!({ "room_id": room, "slot_id": "m.call#ROOM", "member_id": "x" });
+    let refused = anna.post("/_matrix/client/v1/rtc/livekit/get_token", request).await;
+    assert_eq!(refused.expect_error(403, "M_FORBIDDEN")["io.alphorn.class"], "Desk");
+    for path in [
+        "state/org.matrix.msc3401.call.member/x",
+        "send/org.matrix.msc4143.rtc.member/1",
+        "send/m.call.invite/2",
+    ] {
+        let refused = anna.put(&room_path(&room, path), json!({ "application": "m.call" })).await;
+        assert_eq!(refused.expect_error(403, "M_FORBIDDEN")["io.alphorn.class"], "Desk");
+    }
+
+    confirm(&office.remo, &proposal).await.expect_ok();
+    enter_call(&anna, &room).await;
 }

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use web_push_native::p256::{SecretKey, elliptic_curve::sec1::ToEncodedPoint as _};
 
 use super::chat;
+use crate::ring_people::{enter_call, hang_up, new_chat};
 
 const SUBSCRIPTION: &str = "0b6c9d0e-6f1a-4c55-9d3e-0123456789ab";
 const AUTH: [u8; 16] = [7; 16];
@@ -131,4 +132,24 @@ async fn web_push_only_leads_to_listed_services() {
     let mut invalid = web_pusher("https://a.push.invalid/x");
     invalid["pushkey"] = "AAAA".into();
     set(&bob, invalid).await.expect_error(400, "M_INVALID_PARAM");
+}
+
+#[tokio::test]
+async fn a_browser_learns_when_a_first_call_starts_and_stops_ringing() {
+    let server = Server::start().await;
+    let (alice, bob) = (server.register("alice").await, server.register("bob").await);
+    let (mut browser, _) = hello(&server, &json!("")).await;
+    browser.send(json!({"messageType": "register", "channelID": SUBSCRIPTION})).await;
+    set(&bob, web_pusher(browser.next().await["pushEndpoint"].as_str().unwrap())).await.expect_status(201);
+    activate(&bob, receive(&mut browser).await).await.expect_ok();
+    let room = new_chat(&alice, &bob).await;
+    assert_eq!(receive(&mut browser).await["membership"], "invite");
+
+    enter_call(&alice, &room).await;
+    let push = receive(&mut browser).await;
+    assert_eq!(push["sender"], alice.user_id);
+    assert_eq!(push["content"]["outcome"], "ringing");
+
+    hang_up(&alice, &room).await;
+    assert_eq!(receive(&mut browser).await["content"]["outcome"], "missed");
 }

@@ -281,3 +281,24 @@ async fn finalising_renews_the_standard_templates_that_nobody_has_edited() {
     assert_eq!(template("evacuation-de").await, edited);
     result_of(&server, "store check").await;
 }
+
+#[tokio::test]
+async fn a_source_works_before_the_finalisation_and_has_an_inbox_after_it() {
+    let release = Release::unpack(&Path::new(RELEASES).join("2c616f3c.tar.gz"));
+    let name = format!("server_name = '{}'", Sites::name(0));
+    let mut server = Server::builder().standalone().config(&name).prepare().unwrap();
+    result_of(&server, &format!("restore {}", release.path("single-backup").display())).await;
+    server.start_again().await;
+
+    let saved = result_of(&server, "source save ups --template fire --format slack --from officer").await;
+    let path = format!("{ALERTS}/sources/ups/signals?access_token={}", saved["token"].as_str().unwrap());
+    for (state, outcome) in [("battery", "problem"), ("line+power", "recovery"), ("battery", "problem")] {
+        server.get(&format!("{path}&text=UPS+1+on+{state}")).await;
+        assert_eq!(result_of(&server, "source list").await["sources"][0]["last_request"]["outcome"], outcome);
+    }
+    assert_eq!(result_of(&server, "source inbox ups").await["awaits_upgrade"], true);
+
+    result_of(&server, "upgrade finalise --yes").await;
+    server.get(&format!("{path}&text=UPS+1+on+line+power")).await;
+    assert_eq!(result_of(&server, "source inbox ups").await["messages"][0]["outcome"], "ended");
+}

@@ -20,10 +20,13 @@ def start(nodes):
         node.start()
 
 
-def start_nats(folder):
+def start_nats(folder, domain=None, **leafnodes):
+    folder.mkdir(exist_ok=True)
     port = free_port()
     jetstream = {"store_dir": str(folder), "sync_interval": "always", "max_file_store": 1 << 40}
     config = {"listen": f"127.0.0.1:{port}", "max_payload": 8 << 20, "jetstream": jetstream}
+    if domain:
+        jetstream["domain"], config["leafnodes"] = domain, leafnodes
     (folder / "nats.conf").write_text(json.dumps(config, indent=1))
     spawn([os.environ["ALPHORN_NATS_SERVER"], "-c", folder / "nats.conf"], folder / "nats.log")
     return port

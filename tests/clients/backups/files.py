@@ -10,7 +10,7 @@ from pathlib import Path
 
 from buckets import SECRET, Seaweed
 from cluster import nodes_of, start, start_nats
-from harness import CLIENT, Server, Writer, kill, passed, spawn, until
+from harness import Server, Writer, kill, passed, spawn, until
 
 FILE_BYTES = 20_000_000
 MEGABYTE = 1_000_000
@@ -116,12 +116,16 @@ def files_in_a_bucket(folder: Path) -> None:
 def seconds_to_first_alert(folder: Path, live: Server, key: str) -> float:
     copy, began = Server(folder, "copy").use(live), time.monotonic()
     copy.restore(key, "latest")
-    copy.start().run("alert", "roles", "anna", "--sender", "critical")
+    copy.start().run("backup", "unmute")
+    copy.run("alert", "roles", "anna", "--sender", "critical")
+    recipient = copy.sign_in("ben").token
+    copy.use(live)
 
-    step = {"audience": [{"kind": "everybody"}], "wait_seconds": 600}
-    plan = {"severity": "critical", "title": "Back again", "steps": [step], "lifetime_seconds": 600}
+    step = {"audience": [{"kind": "everybody"}], "wait_seconds": 300}
+    plan = {"severity": "critical", "title": "Back again", "answers": ["OK"], "steps": [step], "lifetime_seconds": 600}
     copy.call("POST", "/_alphorn/v1/alerts", {"transaction_id": "1", "plan": plan})
-    until("the alert", lambda: b"Back again" in copy.request("GET", f"{CLIENT}/sync")[1])
+    copy.token = recipient
+    until("the alert", lambda: copy.is_alerted("Back again"))
 
     seconds = time.monotonic() - began
     copy.kill()
@@ -134,12 +138,7 @@ def upload_and_open(nodes: list[Server], count: int) -> None:
         uri = nodes[number % 3].upload(content)
         reader, path = nodes[(number + 1) % 3], uri.replace("mxc://", "/_matrix/client/v1/media/download/")
 
-        # That node may not have applied the upload's record yet.
         status, body = reader.request("GET", path)
-        if status == 404:
-            print("a node did not know a new file yet:", body.decode())
-            time.sleep(1)
-            status, body = reader.request("GET", path)
         assert (status, body == content) == (200, True), (status, body[:200])
 
 

@@ -64,7 +64,7 @@ class House:
     def trace(self, text: str) -> None:
         self.lines.append(f"{time.monotonic() - self.started_at:7.2f} {text}\n")
 
-    def open(self, settings: str = "", speech: str = "works") -> None:
+    def configure(self, settings: str = "", speech: str = "works", has_calls: bool = False) -> None:
         """Phones ring until the test ends the call, so that no result depends on the speed of the machine."""
         speech_command = [sys.executable, "-IS", str(Path(__file__).with_name("speech.py")), speech]
         (self.folder / "alphorn.toml").write_text(f"""
@@ -74,13 +74,17 @@ class House:
             listeners = [{{ address = "{self.host}:{self.port}", tls = false }}]
             registration.mode = "open"
             limits.rate_limits = false
-            calls.enabled = false
+            calls.enabled = {json.dumps(has_calls)}
+            calls.listen = "127.0.0.1:0"
             [alerts]
             country_code = 41
             sms_prefixes = ["+417"]
             voice.ring_seconds = 900
             voice.speech_command = {json.dumps(speech_command)}
             {settings}""")
+
+    def open(self, settings: str = "", speech: str = "works", has_calls: bool = False) -> None:
+        self.configure(settings, speech, has_calls)
         self.start()
 
         self.admin = self.hire("admin")

@@ -13,6 +13,7 @@ from contextlib import ExitStack
 from functools import partial
 from pathlib import Path
 
+import conferences
 import incoming
 import outgoing
 import waiting
@@ -20,14 +21,19 @@ from house import Closed, House
 from simulation import simulate
 
 SERVERS_MAX = 5
-SCENARIOS = {scenario.__name__: scenario for scenario in outgoing.SCENARIOS + incoming.SCENARIOS}
+USUAL = outgoing.SCENARIOS + incoming.SCENARIOS + conferences.SCENARIOS
+SCENARIOS = {scenario.__name__: scenario for scenario in USUAL + conferences.SLOW_SCENARIOS}
 
 
 def parse_options() -> argparse.Namespace:
     names = ["simulation", *SCENARIOS]
+    usual = ["simulation", *(scenario.__name__ for scenario in USUAL)]
+    of_conferences = [scenario.__name__ for scenario in conferences.SCENARIOS + conferences.SLOW_SCENARIOS]
+
     parser = argparse.ArgumentParser(prog="tests/clients/delivery/run", description=__doc__)
     parser.add_argument("--seed", type=int, nargs="+", default=[1], help="one simulation for each (default: 1)")
-    parser.add_argument("--only", nargs="+", choices=names, default=names, metavar="NAME", help=", ".join(names))
+    parser.add_argument("--only", nargs="+", choices=names, default=usual, metavar="NAME", help=", ".join(names))
+    parser.add_argument("--conferences", dest="only", action="store_const", const=of_conferences, help="all about telephones in meetings")
     parser.add_argument("--patience", type=int, default=waiting.patience_s, help="seconds after which something counts as missing")
     parser.add_argument("--basic", action="store_true", help="simulate no translations, updates, dry runs or numbers of places")
     return parser.parse_args()

@@ -74,6 +74,7 @@ class Call:
         self.packets_sent = 0
         self.ear = Ear()
         self.heard: list[str] = []
+        self.keys_by_time: dict[int, str] = {}
         self.unread: queue.Queue[str] = queue.Queue()
         pbx.dialogs[call_id] = self
         background(self.receive)
@@ -90,7 +91,10 @@ class Call:
                     break
                 continue
 
-            if text := self.ear.hear(packet[RTP_HEADER.size :]):
+            _, kind, _, timestamp, _ = RTP_HEADER.unpack_from(packet)
+            if kind & ~RTP_MARKER == KEY_EVENTS:
+                self.keys_by_time[timestamp] = KEYS[packet[RTP_HEADER.size]]
+            elif text := self.ear.hear(packet[RTP_HEADER.size :]):
                 self.trace(f"hears {text!r}")
                 self.heard.append(text)
                 self.unread.put(text)
@@ -110,6 +114,9 @@ class Call:
             if re.search(words, text, re.IGNORECASE):
                 return text
         raise AssertionError(f"{self.number} did not hear {words!r}, but {self.heard} (status {self.status})")
+
+    def keys_heard(self) -> str:
+        return "".join(self.keys_by_time.values())
 
     def voice_heard_s(self) -> float:
         return self.ear.signs.count(VOICE_SIGNS) * PACKET_S

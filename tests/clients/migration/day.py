@@ -27,6 +27,7 @@ memory_kib = 64
 iterations = 1
 """
 WARM_UP = 20
+CHECKSUM_BYTES = 5
 
 
 def cpu_ms(process):
@@ -55,6 +56,11 @@ def by_fact(path, kinds):
             kinds[seq] = next((kind for fact in facts for group in fact.values() for kind in group), "other")
         sizes[kinds[seq]] += len(body)
     return sizes
+
+
+def show_checksums(path):
+    [(count,)] = query(path, "SELECT count(*) FROM log WHERE substr(body, 1, 1) = x'02'")
+    print(f"checksums: {CHECKSUM_BYTES * count / by_table(path).total():.2%} of the database")
 
 
 def show(title, after, before, messages):
@@ -187,10 +193,12 @@ def measure_alphorn(processes, program, options, compacts):
     tables = work(ward, processes.running[server.name], path, messages)
     processes.stop(server.name)
     show("records", by_fact(path, kinds), facts, messages)
+    show_checksums(path)
     if compacts:
         measure_compaction(server, ward, path, messages)
         show("compacted", by_table(path), tables, messages)
         show("remaining records", by_fact(path, kinds), facts, messages)
+        show_checksums(path)
     measure_restores(server)
     if compacts:
         server.run("store", "compact")

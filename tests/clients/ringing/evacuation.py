@@ -3,22 +3,17 @@
 Then the node that took the call is killed, and the alarm number has to work again.
 """
 
-import array
-import json
-import re
 import signal
-import subprocess
 import time
-import wave
 from pathlib import Path
 
-from desks import SERVER, announce
-from machines import ALERTS, HOUSE, PASSWORD, Device, Machine, building, say, set_up, until
-from phones import SECRET, Phone, start_asterisk
-from staff import answers, connect, hire, spawn
+from desks import announce
+from machines import ALERTS, HOUSE, Device, Machine, building, say, set_up, until
+from parties import OWN_NUMBER, Browser, Handset, registered_node
+from phones import SECRET, start_asterisk
+from staff import answers, connect, hire
 
 ALARM_NUMBER = "2222"
-OWN_NUMBER = "4999"
 PLACE = "the laundry"
 TITLE = f"Evacuate {PLACE}"
 INSTRUCTION = "Leave the building now by the nearest exit."
@@ -26,76 +21,9 @@ PROMPT = "Say where and what has happened,"
 REPORT = "Thick smoke is coming out of a dryer."
 UPDATE = "The north stairs are blocked so take the ramp."
 ALL_CLEAR = "The fire is out and you can go back to work."
-RECORDED = "Your answer was recorded:"
-
-ESPEAK_RATE = 22050
-PHONE_RATE = 8000
-WAV_HEADER_BYTES = 44
-REPETITIONS = 120
 
 # Long enough to hold the whole report once, wherever the recording begins.
 SPEAKING_S = 6
-
-
-class Handset(Phone):
-    """A phone with one line, which rings until somebody picks up."""
-
-    def __init__(self, folder: Path, port: int, number: str, codec: str = "PCMA") -> None:
-        super().__init__(folder, port, codec, number, answer_mode="manual", settings="call_max_calls 1\n")
-
-    def keeps_saying(self, text: str) -> None:
-        sound = subprocess.check_output(["espeak-ng", "-v", "en", "-s", "150", "--stdout", text], stderr=subprocess.DEVNULL)
-        samples = array.array("h", sound[WAV_HEADER_BYTES:])
-        thinned = array.array("h", (samples[index * ESPEAK_RATE // PHONE_RATE] for index in range(len(samples) * PHONE_RATE // ESPEAK_RATE)))
-
-        with wave.open(str(self.folder / "microphone.wav"), "w") as microphone:
-            microphone.setparams((1, 2, PHONE_RATE, 0, "NONE", ""))
-            microphone.writeframes(thinned.tobytes() * REPETITIONS)
-
-    def forget(self) -> None:
-        for recording in self.folder.glob("*dec.wav"):
-            recording.unlink()
-
-    def rings(self) -> None:
-        until(f"{self.number} rings", lambda: "INCOMING" in self.command("listcalls"))
-
-    def pick_up(self) -> None:
-        self.rings()
-        self.forget()
-        self.command("accept")
-
-    def dial(self, number: str) -> None:
-        self.forget()
-        self.command("dial", f"sip:{number}@{HOUSE}")
-
-    def hears(self, text: str) -> None:
-        until(f"{self.number} hears: {text}", lambda: self.has_heard(text), 90)
-
-    def answer(self, key: str, text: str) -> None:
-        self.command("sndcode", key)
-        self.hears(f"{RECORDED} {text};")
-        self.command("hangup")
-
-
-class Browser:
-    def __init__(self, folder: Path, name: str) -> None:
-        command = ["node", Path(__file__).with_name("browser.mjs"), SERVER, name, PASSWORD]
-        self.process = spawn(folder, "browser", command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
-        self.finish("signs in")
-
-    def finish(self, what: str) -> None:
-        assert self.process.stdout.readline() == "done\n", f"Chromium failed: {what}"
-        say(f"Chromium: {what}")
-
-    def step(self, step: str, text: str) -> None:
-        print(json.dumps([step, text]), file=self.process.stdin, flush=True)
-        self.finish(f"{step} {text}")
-
-
-def registered_node(folder: Path, machines: list[Machine]) -> Machine | None:
-    command = ["chroot", folder / "asterisk", "/usr/sbin/asterisk", "-rx", "pjsip show contacts"]
-    addresses = re.findall(rf"{OWN_NUMBER}@([\d.]+)", subprocess.check_output(command, text=True))
-    return next((machine for machine in machines if machine.address in addresses), None)
 
 
 def raise_by_phone(admin: Device, phone: Handset) -> str:
@@ -143,6 +71,7 @@ def evacuate(admin: Device, phones: list[Handset], browser: Browser) -> None:
     laundry.answer("1", "I am outside")
 
     browser.step("alerted", TITLE)
+    browser.step("looks", "alert")
     browser.step("presses", "I am outside")
     until("the board is right", lambda: answers(admin, board) == {"nina": 1, "olga": 3, "lars": 1, PLACE: 1})
 

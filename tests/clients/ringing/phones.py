@@ -60,6 +60,9 @@ def start_asterisk(folder, *phones):
     """On port 5060, by UDP and TCP. Alphorn is the extension 4999, which has room for one device. 2222 leads there, too."""
     root = folder / "asterisk"
     shell(f"cp -a {os.environ['ASTERISK']} {root}; mkdir -p {root}/var/run/asterisk")
+    # It looks up its own name for each call, and would wait for a name server.
+    (root / "etc/hosts").write_text(f"{HOUSE} {os.uname().nodename}\n")
+    (root / "etc/resolv.conf").write_text(f"nameserver {HOUSE}\n")
     settings = {
         "pjsip": "".join(f"[{kind}]\ntype=transport\nprotocol={kind}\nbind={HOUSE}:5060\n" for kind in ("udp", "tcp"))
         + f"[4999]\ntype=auth\nusername=4999\npassword={SECRET}\n[4999]\ntype=aor\nmax_contacts=1\n"

@@ -74,15 +74,12 @@ pub(crate) fn executable_in(unpacked: &Path) -> PathBuf {
 
 #[cfg(test)]
 mod tests {
-    use std::os::unix::fs::PermissionsExt as _;
-
     use super::*;
 
     fn put(folder: &Path, version: &str) {
         let path = folder.join("unpacked").join(EXECUTABLE);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
-        fs::write(&path, format!("#!/bin/sh\necho nats-server: v{version}\n")).unwrap();
-        fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();
+        crate::tests::executable(path.parent().unwrap(), &format!("nats-server: v{version}"));
     }
 
     #[test]

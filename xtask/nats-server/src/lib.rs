@@ -150,16 +150,16 @@ fn installed(search_path: Option<OsString>) -> impl Iterator<Item = PathBuf> {
 
 #[cfg(test)]
 mod tests {
-    use std::fs;
-    use std::os::unix::fs::PermissionsExt as _;
-
     use super::*;
 
     /// Creates an executable that prints this version.
-    fn executable(folder: &Path, version: &str) -> PathBuf {
+    ///
+    /// Another process writes it. A child of a parallel test could inherit our open file, and Linux runs no file that is open for writing.
+    pub(crate) fn executable(folder: &Path, version: &str) -> PathBuf {
         let path = folder.join("nats-server");
-        fs::write(&path, format!("#!/bin/sh\necho '{version}'\n")).unwrap();
-        fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();
+        let script = format!("#!/bin/sh\necho '{version}'");
+        let write = r#"echo "$0" >"$1" && chmod +x "$1""#;
+        assert!(Command::new("sh").args(["-c", write, &script]).arg(&path).status().unwrap().success());
         path
     }
 

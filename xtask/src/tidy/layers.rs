@@ -243,6 +243,14 @@ const LAYERS: &[Layer] = &[
     ),
     feature("alphorn-mail", &[CORE]),
     feature("alphorn-maintenance", &[CORE, &["alphorn-log", "alphorn-object-storage"]]),
+    feature(
+        "alphorn-conferences",
+        &[
+            CORE,
+            &["alphorn-alert-channels", "alphorn-alert-tables", "alphorn-alerts", "alphorn-sip"],
+            &["alphorn-client-calls", "alphorn-meetings", "alphorn-phone-gateway"],
+        ],
+    ),
     feature("alphorn-meetings", &[CORE, &["alphorn-calendar", "alphorn-client-calls", "alphorn-mail"]]),
     // It reads the databases of other homeservers.
     Layer {
@@ -254,6 +262,7 @@ const LAYERS: &[Layer] = &[
         "alphorn-monitoring",
         &[CORE, &["alphorn-cluster", "alphorn-listener", "alphorn-log", "alphorn-log-server"]],
     ),
+    feature("alphorn-phone-gateway", &[CORE, &["alphorn-client-calls", "alphorn-sfu", "alphorn-sip"]]),
     feature("alphorn-privacy", &[CORE, &["alphorn-archive-tables", "alphorn-maintenance"]]),
     feature("alphorn-push", &[CORE, &["alphorn-log"]]),
     feature(

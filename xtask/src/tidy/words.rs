@@ -18,7 +18,6 @@ const RETIRED: &[(&str, &str)] = &[
     ("pilot", "node selector"),
     ("stands aside", "is fenced"),
     ("taste", "preferences"),
-    ("telephone", "phone"),
     ("the books", "metrics, or totals"),
     ("untold", "not announced"),
     ("upto", "up to"),

@@ -122,6 +122,12 @@ enum Command {
     Recover {
         key: String,
     },
+    /// Begins a reset of the identity, and waits for its confirmation unless it is cancelled.
+    Reset {
+        #[serde(default)]
+        cancel: bool,
+    },
+    SignOut,
     Keys,
     Trusts {
         user: OwnedUserId,
@@ -150,6 +156,8 @@ async fn execute(user: &TestUser, target: Target, command: Command) -> Result<Va
     match command {
         Command::MakeKey => keys::enable_recovery(&user.client).await,
         Command::Recover { key } => keys::recover(&user.client, &key).await,
+        Command::Reset { cancel } => keys::reset(&user.client, cancel).await,
+        Command::SignOut => keys::sign_out(&user.client).await,
         Command::Keys => keys::state(&user.client).await,
         Command::Trusts { user: other } => keys::is_verified(&user.client, &other).await,
         Command::Verify { user: other } => user.verification.request(&user.client, &other).await,

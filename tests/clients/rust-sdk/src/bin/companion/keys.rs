@@ -2,12 +2,12 @@
 use anyhow::{Context, Result};
 use matrix_sdk::{
     Client,
-    encryption::{backups::BackupState, recovery::RecoveryState},
+    encryption::{CrossSigningResetAuthType, backups::BackupState, recovery::RecoveryState},
     ruma::UserId,
 };
 use serde_json::{Value, json};
 
-use crate::timelines::wait;
+use crate::{print_message, timelines::wait};
 
 /// Enables secret storage and a key backup, and waits until all keys are uploaded.
 pub async fn enable_recovery(client: &Client) -> Result<Value> {
@@ -27,6 +27,29 @@ pub async fn recover(client: &Client, key: &str) -> Result<Value> {
     })
     .await?;
     state(client).await
+}
+
+/// Resets the identity, and tells the `page` on which that is confirmed.
+pub async fn reset(client: &Client, cancel: bool) -> Result<Value> {
+    let handle = client.encryption().recovery().reset_identity().await?.context("nothing to confirm")?;
+    if let CrossSigningResetAuthType::OAuth(info) = handle.auth_type() {
+        print_message(&json!({ "tell": "page", "url": info.approval_url }));
+    }
+
+    if cancel {
+        handle.cancel().await;
+    } else {
+        handle.reset(None).await?;
+    }
+    state(client).await
+}
+
+/// Waits for the key backup first, as Element X does.
+pub async fn sign_out(client: &Client) -> Result<Value> {
+    let is_saved = client.encryption().backups().wait_for_steady_state().await.is_ok();
+    // The SDK revokes OAuth tokens only over HTTPS.
+    client.matrix_auth().logout().await?;
+    Ok(json!(is_saved))
 }
 
 /// Returns the encryption status of this device.

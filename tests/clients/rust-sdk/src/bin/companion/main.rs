@@ -8,6 +8,7 @@
 mod commands;
 mod items;
 mod keys;
+mod oauth;
 mod send;
 mod timelines;
 mod verification;
@@ -18,6 +19,7 @@ use anyhow::{Context, Result};
 use clap::Parser;
 use matrix_sdk::{
     Client, Room, ThreadingSupport,
+    authentication::oauth::qrcode::{Msc4108IntentData, QrCodeData, QrCodeIntentData},
     encryption::{BackupDownloadStrategy, EncryptionSettings},
     ruma::events::room::member::StrippedRoomMemberEvent,
     sliding_sync::VersionBuilder,
@@ -38,6 +40,12 @@ struct Options {
     user: String,
     #[arg(long)]
     password: String,
+    /// Use the settings of Element X, and sign in on the server's pages.
+    #[arg(long)]
+    app: bool,
+    /// Sign in with this QR code, in Base64, at the server that it names.
+    #[arg(long)]
+    scan: Option<String>,
     /// Exchange keys only with devices that their owners have verified.
     #[arg(long)]
     strict: bool,
@@ -57,17 +65,28 @@ fn print_message(line: &Value) {
 }
 
 async fn client(options: &Options, store: &std::path::Path) -> Result<Client> {
-    let mut builder = Client::builder()
-        .homeserver_url(&options.url)
+    let code = options.scan.as_deref().map(QrCodeData::from_base64).transpose()?;
+    let builder = match code.as_ref().map(QrCodeData::intent_data) {
+        Some(QrCodeIntentData::Msc4108 { data: Msc4108IntentData::Reciprocate { server_name }, .. }) => {
+            Client::builder().server_name_or_homeserver_url(server_name)
+        }
+        _ => Client::builder().homeserver_url(&options.url),
+    };
+
+    let mut builder = builder
+        .handle_refresh_tokens()
         .sliding_sync_version_builder(VersionBuilder::DiscoverNative)
         .sqlite_store(store, None)
         .with_encryption_settings(EncryptionSettings {
             auto_enable_cross_signing: true,
             backup_download_strategy: BackupDownloadStrategy::AfterDecryptionFailure,
-            auto_enable_backups: false,
+            auto_enable_backups: options.app,
         })
         .with_enable_share_history_on_invite(true)
         .with_threading_support(ThreadingSupport::Enabled { with_subscriptions: false });
+    if options.app {
+        builder = builder.with_room_key_recipient_strategy(CollectStrategy::ErrorOnVerifiedUserProblem);
+    }
     if options.strict {
         let sender_device_trust_requirement = TrustRequirement::CrossSignedOrLegacy;
         builder = builder
@@ -75,8 +94,14 @@ async fn client(options: &Options, store: &std::path::Path) -> Result<Client> {
             .with_decryption_settings(DecryptionSettings { sender_device_trust_requirement });
     }
     let client = builder.build().await?;
-    let login = client.matrix_auth().login_username(&options.user, &options.password);
-    login.initial_device_display_name("Companion").send().await.context("signing in")?;
+    if let Some(code) = &code {
+        oauth::scan(&client, code).await?;
+    } else if options.app {
+        oauth::sign_in_on_pages(&client).await?;
+    } else {
+        let login = client.matrix_auth().login_username(&options.user, &options.password);
+        login.initial_device_display_name("Companion").send().await.context("signing in")?;
+    }
     client.encryption().wait_for_e2ee_initialization_tasks().await;
     Ok(client)
 }

@@ -1,0 +1,108 @@
+"""Monit and NUT fail, recover and fail again: in their default words, and in others before and after teaching."""
+
+import getpass
+import os
+import time
+
+from harness import free_port, until
+from house import ALERTS, TIMEOUT_S, House, wait_for_port
+
+POLL_INTERVAL_S = 0.5
+
+
+class Scenarios:
+    """A system adds `start(has_own_words)` and `set_failed(is_failed)`."""
+
+    def open_alerts(self):
+        return {alert["id"] for alert in self.server.call(ALERTS)["alerts"]}
+
+    def change(self, is_failed, outcome):
+        """Returns the id of the message that the system sends."""
+        count = len(self.inbox())
+        self.set_failed(is_failed)
+        [entry] = until("the e-mail", lambda: self.inbox()[::-1][count:])
+        print(f"{entry['message']['subject']}: {entry['outcome']}")
+        self.assertEqual(entry["outcome"], outcome, entry)
+        return entry["id"]
+
+    def expect_alert(self, is_failed=True):
+        """Returns the message and its alert. A source's fourth alert waits for a minute."""
+        before, deadline = self.open_alerts(), time.monotonic() + TIMEOUT_S
+        message = self.change(is_failed, "raised")
+        while not (new := self.open_alerts() - before):
+            self.assertLess(time.monotonic(), deadline, "no alert")
+            time.sleep(POLL_INTERVAL_S)
+        return message, new.pop()
+
+    def fail_recover_fail(self):
+        _, alert = self.expect_alert()
+        self.change(False, "ended")
+        until("the end of the alert", lambda: alert not in self.open_alerts())
+        self.expect_alert()
+
+    def test_default_words_need_no_teaching(self):
+        self.start(has_own_words=False)
+        self.fail_recover_fail()
+
+    def test_untaught_words_reach_a_person_each_time(self):
+        self.start(has_own_words=True)
+        for is_failed in (True, False, True):
+            self.expect_alert(is_failed)
+
+    def test_taught_words_end_the_alert(self):
+        self.start(has_own_words=True)
+        failure, _ = self.expect_alert()
+        recovery, _ = self.expect_alert(is_failed=False)
+        self.alphorn(f"source teach device {recovery} --ends {failure} --save --from anna")
+        self.fail_recover_fail()
+
+
+class Monit(Scenarios, House):
+    def set_failed(self, is_failed):
+        self.write("pump", f"#!/bin/sh\necho {'steht still' if is_failed else 'dreht wieder'}\nexit {int(is_failed)}\n")
+
+    def start(self, has_own_words):
+        self.set_failed(False)
+        lines = [
+            "set daemon 1",
+            *(f"set {name} {self.folder}/monit.{name}" for name in ("pidfile", "idfile", "statefile")),
+            f'set mailserver 127.0.0.1 port {self.port} username "monit" password "anything"',
+            "set mail-format {\nsubject: Haustechnik $SERVICE: $DESCRIPTION\nmessage: $DATE\n}" if has_own_words else "",
+            f"set alert {self.address} but not on {{ instance }}",
+            f"check program pump with path {self.folder}/pump if status != 0 then alert",
+        ]
+        self.spawn("monit", "-I", "-c", self.write("monitrc", "\n".join(lines) + "\n"))
+
+
+class Nut(Scenarios, House):
+    def set_failed(self, is_failed):
+        self.write("ups.seq", f"ups.status: {'OB' if is_failed else 'OL'}\nTIMER 1\n")
+
+    def start(self, has_own_words):
+        port = free_port()
+        self.set_failed(False)
+        self.write("ups.conf", "pollinterval = 1\n[ward]\ndriver = dummy-ups\nport = ups.seq\n")
+        self.write("upsd.conf", f"LISTEN 127.0.0.1 {port}\n")
+        self.write("upsd.users", "[watcher]\npassword = watcher\nupsmon secondary\n")
+
+        # NUT has no mail program of its own.
+        msmtp = f"msmtp --host=127.0.0.1 --port={self.port} --tls --tls-trust-file={self.folder}/data/tls/ca.pem"
+        script = f'#!/bin/sh\nprintf "Subject: %s\\n\\n%s\\n" "$1" "$1" | {msmtp} --from=nut@ward {self.address}\n'
+        lines = [
+            # The UPS supplies nothing, so that upsmon never shuts this machine down.
+            f"MONITOR ward@127.0.0.1:{port} 0 watcher watcher secondary\nMINSUPPLIES 0\nSHUTDOWNCMD /bin/true",
+            f"POLLFREQ 1\nPOLLFREQALERT 1\nNOTIFYCMD {self.write('notify', script)}",
+            *(f"NOTIFYFLAG {event} EXEC" for event in ("ONBATT", "ONLINE")),
+            *(f"NOTIFYFLAG {event} IGNORE" for event in ("COMMOK", "COMMBAD", "NOCOMM")),
+        ]
+        if has_own_words:
+            lines += ['NOTIFYMSG ONBATT "USV %s: Akku speist"', 'NOTIFYMSG ONLINE "USV %s: Netz ist wieder da"']
+        self.write("upsmon.conf", "\n".join(lines) + "\n")
+
+        paths = {f"NUT_{name}PATH": str(self.folder) for name in ("CONF", "STATE", "PID", "ALTPID")}
+        options, environment = ("-F", "-u", getpass.getuser()), {**os.environ, **paths}
+        self.spawn("/lib/nut/dummy-ups", "-a", "ward", *options, env=environment)
+        until("the driver", (self.folder / "dummy-ups-ward").exists)
+        self.spawn("/lib/nut/upsd", *options, env=environment)
+        wait_for_port(port)
+        self.spawn("/lib/nut/upsmon", "-p", *options, env=environment)
