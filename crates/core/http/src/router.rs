@@ -1,16 +1,23 @@
-//! Middleware for all routes: CORS, 404 and 405, client address.
+//! Middleware for all routes: CORS, 404 and 405, client address, tracing span.
 
-use std::{panic::AssertUnwindSafe, sync::Arc};
+use std::{
+    panic::AssertUnwindSafe,
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
+};
 
 use alphorn_engine::budget::Caller;
 use alphorn_model::{ErrorCode, Refusal};
 use axum::{
     Router,
-    extract::Request,
+    extract::{MatchedPath, Request},
     response::{IntoResponse as _, Response},
 };
 use futures_util::{FutureExt as _, future::Either};
 use http::{HeaderName, HeaderValue, Method, StatusCode, header};
+use tracing::{Instrument as _, Span};
 
 use crate::{
     ApiError, App, PeerAddr, admin_contact,
@@ -28,18 +35,30 @@ pub fn with_middleware<F: FnOnce(&Response) + Send + 'static>(
     let routes = routes.fallback(unrecognised_endpoint).method_not_allowed_fallback(method_not_allowed);
     let state = Arc::new((app.clone(), response_memory::new()));
     let routes = middleware::wrap(routes, move |request, next| {
+        let span = request_span(&request);
         let finish = observe(&request);
         let response = if request.method() == Method::OPTIONS {
             Either::Left(std::future::ready(StatusCode::NO_CONTENT.into_response()))
         } else {
             Either::Right(handle(Arc::clone(&state), request, next))
         };
-        response.map(move |response| {
+        let response = response.map(move |response| {
             finish(&response);
             add_cors_headers(response)
-        })
+        });
+        response.instrument(span)
     });
     routes.with_state(app)
+}
+
+/// Marks the log lines of one request. It has the route instead of the path, which can contain names and secrets.
+fn request_span(request: &Request) -> Span {
+    static NEXT_ID: AtomicU64 = AtomicU64::new(1);
+
+    let id = NEXT_ID.fetch_add(1, Ordering::Relaxed);
+    let route = request.extensions().get::<MatchedPath>().map(MatchedPath::as_str);
+    // A span of a lower level would be missing from a log that has only warnings.
+    tracing::error_span!("request", id, method = request.method().as_str(), route)
 }
 
 async fn unrecognised_endpoint() -> Response {
