@@ -23,7 +23,6 @@ mod send;
 mod size;
 mod stages;
 mod start;
-mod streams;
 mod target;
 mod telephones;
 
@@ -86,8 +85,6 @@ enum Measure {
     Size(size::SizeArgs),
     /// A backup of a `--store`, its restore, a new cluster and a failover (needs root).
     Recovery(recovery::RecoveryArgs),
-    /// Simulate a log that is split into several streams (measures no server).
-    Streams(streams::StreamsArgs),
 }
 
 /// One thread, so that the other cores are free for the server.
@@ -111,7 +108,6 @@ async fn main() -> Result<()> {
         Measure::InitialSync(arguments) => Box::pin(initial_sync::run(&cli.target, &arguments)).await?,
         Measure::Size(arguments) => Box::pin(size::run(&cli.target, &arguments)).await?,
         Measure::Recovery(arguments) => Box::pin(recovery::run(&cli.target, &arguments)).await?,
-        Measure::Streams(arguments) => streams::run(&arguments),
         Measure::Start(arguments) => Box::pin(start::run(&cli.target, &arguments)).await?,
     };
     if cli.json {
