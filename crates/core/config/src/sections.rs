@@ -55,7 +55,7 @@ pub struct Tls {
     /// names are possible is determined when the authority is created: see docs/installation.md.
     pub extra_names: Vec<String>,
     /// File with the secret that encrypts the key of the private certificate authority, at least 16 characters. Without
-    /// it, the server generates the secret in the data directory, in a file that backups do not contain.
+    /// it, the server generates the secret in the data directory. Continuous backups, which are encrypted, then contain it.
     pub authority_secret_file: Option<PathBuf>,
     /// Seconds for which browsers that have visited the server use only encrypted connections to its host name
     /// (`Strict-Transport-Security`). 0 disables the header. It is only sent with `cert_file` or ACME: after the

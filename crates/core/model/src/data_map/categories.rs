@@ -242,7 +242,7 @@ const ACCOUNT: Description = Description {
 const ACTIVITY: Description = Description {
     name: "Read receipts",
     data: "Up to which message a person has read and when, and which rooms they have previewed or \
-           forgotten.",
+           forgotten. Also their scheduled messages, with the content, and their reserved uploads.",
     purpose: "Showing what is unread, and who has read a message.",
     retention: "The latest of each room and thread until the person is erased. Earlier ones leave the log when it is compacted.",
     recipients: "The members of the room and their servers, unless a receipt is private.",

@@ -1,4 +1,4 @@
-//! Stores the key of the private authority. It is encrypted with a secret that backups do not contain, so a stolen
+//! Stores the key of the private authority. It is encrypted with a secret that only encrypted backups contain, so a stolen
 //! backup cannot be used to issue certificates that devices trust.
 
 use std::path::{Path, PathBuf};
