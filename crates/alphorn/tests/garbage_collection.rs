@@ -9,10 +9,8 @@ use alphorn_engine::budget::WriteBudget;
 use alphorn_engine::{Dependencies, Engine, Notifier, PasswordCost};
 use alphorn_log::{EmbeddedLog, Log, LogError, Outcome};
 use alphorn_media::{BlobKey, ContentInfo, MediaConfig, MediaRepository, storage::Storage};
-use alphorn_model::{Aggregate, Clock, Fact, SystemClock, SystemEntropy, UserId, fact::MediaFact};
+use alphorn_model::{Aggregate, Clock, DAY_MS, Fact, SystemClock, SystemEntropy, UserId, fact::MediaFact};
 use alphorn_store::Store;
-
-const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 
 /// A clock that is ahead by a number of days.
 struct ClockAhead(u64);

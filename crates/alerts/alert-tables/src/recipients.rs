@@ -107,7 +107,7 @@ impl Recipient {
 #[must_use]
 pub fn recipient_handle(alert: &str, user: &str) -> String {
     let hash = Sha256::new().chain_update(alert).chain_update(user).finalize();
-    hash.iter().take(6).map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(&hash[..6])
 }
 
 /// Queries about recipients.

@@ -2,7 +2,7 @@
 
 use alphorn_alert_tables::prelude::*;
 use alphorn_engine::ReadError;
-use alphorn_model::{Refusal, TimestampMs, alert::Channel};
+use alphorn_model::{DAY_MS, Refusal, TimestampMs, alert::Channel};
 use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -14,7 +14,6 @@ use crate::{
 };
 
 const WAITING_MAX: usize = 50_000;
-const DAY_MS: TimestampMs = 24 * 3_600_000;
 
 /// A mail server, SMS gateway or phone system. Times are milliseconds since the Unix epoch.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]

@@ -69,7 +69,9 @@ impl LinkKey {
 
 /// Returns the first hexadecimal digits of the hash of a text.
 pub fn short_hash(text: &str, digits: usize) -> String {
-    Sha256::digest(text).iter().take(digits / 2).map(|byte| format!("{byte:02x}")).collect()
+    let mut hash = hex::encode(Sha256::digest(text));
+    hash.truncate(digits / 2 * 2);
+    hash
 }
 
 /// Returns what the log contains instead of a random token.

@@ -6,7 +6,7 @@ use alphorn_alert_tables::{Alert, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_host::{doctor::is_nearly_all, premises::Service};
 use alphorn_model::{
-    TimestampMs,
+    DAY_MS, TimestampMs,
     alert::{Channel, Target},
     reach::Cause,
 };
@@ -27,7 +27,6 @@ use crate::{
     test_alerts::{self, PERIOD_MS},
 };
 
-const DAY_MS: TimestampMs = 86_400_000;
 pub(crate) const TEST_AGE_MS_MAX: TimestampMs = 92 * DAY_MS;
 const NAMES_MAX: usize = 100;
 

@@ -1,5 +1,6 @@
 //! Who is on duty when: a pure function of a rota's rules and the time. Nothing is stored that could drift.
 
+pub use alphorn_model::DAY_MS;
 use alphorn_model::{
     Refusal, TimestampMs,
     rota::{Layer, Override, Period, Rota},
@@ -11,9 +12,6 @@ use jiff::{
 };
 use schemars::JsonSchema;
 use serde::Serialize;
-
-/// The length of a day without a clock change.
-pub const DAY_MS: TimestampMs = 24 * 3_600_000;
 
 /// A period in which the same people are on duty.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]

@@ -2,11 +2,10 @@
 
 mod schema;
 
+pub(crate) use alphorn_model::DAY_MS;
 use alphorn_model::telephone::TelephoneState;
-use alphorn_model::{Fact, Position, Record, TimestampMs, fact::MeetingFact};
+use alphorn_model::{Fact, Position, Record, fact::MeetingFact};
 use alphorn_store::{Result, Schema, TableSet, Write, sql::to_json};
-
-pub(crate) const DAY_MS: TimestampMs = 24 * 3_600_000;
 
 /// The table, for the store.
 pub struct ConferenceTables;

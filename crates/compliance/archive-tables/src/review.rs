@@ -1,15 +1,13 @@
 //! The review queue of supervised rooms (`docs/archive.md`).
 
 use alphorn_model::{
-    Position, TimestampMs,
+    DAY_MS, Position, TimestampMs,
     review::{ReviewExcerpt, ReviewItem, ReviewOutcome, ReviewRules},
 };
 use alphorn_store::{
     Reader, Result, Write,
     sql::{self, from_json, to_json},
 };
-
-const DAY_MS: TimestampMs = 24 * 3_600_000;
 
 const ITEMS: &str = "SELECT pos, room, sender, readable, queued_at, left_out, state, reviewer, decided_at, note \
                      FROM review_items";

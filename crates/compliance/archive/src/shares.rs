@@ -3,7 +3,7 @@
 use alphorn_archive_keys::{Manifest, ShareProof};
 use alphorn_engine::{Engine, ReadError};
 use alphorn_model::{
-    Aggregate, Fact, Refusal, TimestampMs,
+    Aggregate, DAY_MS, Fact, Refusal, TimestampMs,
     fact::{Actor, ArchiveFact},
 };
 use alphorn_store::Reader;
@@ -12,8 +12,6 @@ use serde::Serialize;
 
 use crate::queries::Queries as _;
 use crate::{conflict, require_archive};
-
-const DAY_MS: TimestampMs = 24 * 3_600_000;
 
 /// How long a proof counts.
 const PROOF_LIFETIME_MS: TimestampMs = 365 * DAY_MS;

@@ -6,6 +6,7 @@ use alphorn_archive_tables::ROOM_NAME_CHARS_MAX;
 use alphorn_domain::jws::{
     Flaw, Purpose, check_signature, decode, ensure, is_id, is_visible, only_signature, parse, sha256,
 };
+pub(crate) use alphorn_model::DAY_MS;
 use alphorn_model::{OwnedRoomId, TimestampMs, approval::Jws};
 use alphorn_room_journal_format::PublicKey;
 use schemars::JsonSchema;
@@ -14,7 +15,6 @@ use serde::{Deserialize, Serialize};
 /// The number of people besides the requester who have to approve.
 pub(crate) const APPROVALS_NEEDED: usize = 2;
 
-pub(crate) const DAY_MS: TimestampMs = 24 * 3_600_000;
 const REASON_CHARS_MAX: usize = 1_000;
 
 /// A room of a case.

@@ -2,6 +2,7 @@
 
 use std::{fmt, str::FromStr};
 
+pub(crate) use alphorn_model::DAY_MS;
 use alphorn_model::TimestampMs;
 use jiff::{
     Timestamp,
@@ -12,7 +13,6 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) const MINUTE_MS: u64 = 60_000;
 pub(crate) const HOUR_MS: u64 = 60 * MINUTE_MS;
-pub(crate) const DAY_MS: u64 = 24 * HOUR_MS;
 
 /// A quarter of a year, written as `2027-1`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

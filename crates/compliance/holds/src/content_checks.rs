@@ -2,7 +2,7 @@
 
 use alphorn_engine::ReadError;
 use alphorn_model::{
-    Aggregate, ErrorCode, Fact, Position, Refusal, TimestampMs,
+    Aggregate, DAY_MS, ErrorCode, Fact, Position, Refusal, TimestampMs,
     content_checks::{ContentCheck, ContentCheckOutcome},
     fact::ComplianceFact,
 };
@@ -21,8 +21,6 @@ const REASON_CHARS_MAX: usize = 300;
 
 /// Most checks of one person that are recorded within a day.
 const CHECKS_PER_DAY_MAX: usize = 100;
-
-const DAY_MS: TimestampMs = 24 * 3_600_000;
 
 const PAGE_SIZE: usize = 50;
 

@@ -4,8 +4,11 @@ use alphorn_config::Config;
 use alphorn_engine::Engine;
 use alphorn_host::control::Operation;
 use alphorn_host::control::users::user_id;
-use alphorn_model::compliance::{Archiving, Class, ComplianceChange, ComplianceRoles, Hold, Invitees};
 use alphorn_model::fact::Actor;
+use alphorn_model::{
+    DAY_MS,
+    compliance::{Archiving, Class, ComplianceChange, ComplianceRoles, Hold, Invitees},
+};
 use alphorn_model::{ErrorCode, Refusal, secret};
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
@@ -14,8 +17,6 @@ use serde_json::{Value, json};
 
 use crate::Principal;
 use crate::arguments::{ClassRequest, HoldRequest, RoleRequest};
-
-const DAY_MS: u64 = 24 * 3_600_000;
 
 /// A request to the server.
 #[derive(Clone, Serialize, Deserialize)]

@@ -9,13 +9,12 @@ use alphorn_config::Config;
 use alphorn_host::control::{all_pages, execute};
 use alphorn_host::output::Output;
 use alphorn_host::show::{is, items, table, text, timestamp};
+use alphorn_model::DAY_MS;
 use clap::Subcommand;
 use serde_json::{Value, json};
 
 use crate::Register;
 use crate::control::{ControlRequest, PersonRequest};
-
-const DAY_MS: u64 = 24 * 3_600_000;
 
 /// `alphorn person`
 #[derive(Clone, Debug, Subcommand)]

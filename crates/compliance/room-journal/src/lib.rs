@@ -19,14 +19,13 @@ mod status;
 mod verify;
 
 pub use alarm::Alarm;
+use alphorn_model::DAY_MS;
 pub use api::routes;
 pub use error::JournalError;
 pub use plan::PlanRequest;
 pub use service::Journal;
 pub use status::{PlanSummary, Status};
 pub use verify::{Verification, verify};
-
-const DAY_MS: alphorn_model::TimestampMs = 24 * 3_600_000;
 
 /// Clocks that differ by more than this are not just inexact: one of them is wrong.
 const CLOCK_ERROR_MS: alphorn_model::TimestampMs = 3_600_000;

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use alphorn_engine::AdministratorAlerts;
 use alphorn_log::jetstream::TrimOutcome;
-use alphorn_model::{Clock, TimestampMs};
+use alphorn_model::{Clock, DAY_MS, TimestampMs};
 use async_nats::jetstream;
 
 use crate::Members;
@@ -19,7 +19,6 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 /// How often a node reads the clock, and after how much time on it the node trims the log again.
 const CLOCK_INTERVAL: Duration = Duration::from_secs(1);
 const TRIM_INTERVAL_MS: u64 = 600_000;
-const DAY_MS: u64 = 24 * 3_600_000;
 /// Administrators are alerted if records are this late, and nothing was trimmed for `BLOCKED_MS_MAX`. After a long outage,
 /// the nodes and the backup need that time to catch up.
 const OVERDUE_MS_MAX: u64 = DAY_MS;

@@ -136,16 +136,6 @@ impl Egress {
         if self.ignores_mute { Ok(()) } else { check_unmuted() }
     }
 
-    /// Sends JSON with `POST`. Returns the status and the body of the response.
-    ///
-    /// # Errors
-    /// [`EgressError`] if there is no response.
-    pub async fn post_json(&self, url: &str, body: String) -> Result<(u16, Bytes), EgressError> {
-        let request = Request::post(url).header(header::CONTENT_TYPE, "application/json");
-        let response = self.exchange(request.body(Bytes::from(body)).map_err(invalid_request)?).await?;
-        Ok((response.status().as_u16(), response.into_body()))
-    }
-
     async fn connect(&self, target: &Target) -> Result<Connection, EgressError> {
         // Proxies usually open tunnels only to the port of HTTPS.
         let Some(proxy) = proxy_for(&target.host).filter(|_| !target.secure) else {

@@ -49,7 +49,7 @@ pub fn parse_move(text: &str) -> Option<(&str, &str)> {
 }
 
 pub(crate) fn format_salt(bytes: &[u8]) -> String {
-    bytes.iter().take(SALT_DIGITS / 2).map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(&bytes[..SALT_DIGITS / 2])
 }
 
 /// Computes what a browser would send.

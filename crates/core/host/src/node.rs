@@ -98,7 +98,7 @@ pub async fn after_unmute(task: impl Future<Output = ()>) {
     task.await;
 }
 
-/// Sends short-lived messages to all nodes, including this one, and receives theirs. Messages can be lost.
+/// Sends short-lived messages to the other nodes, and receives theirs. Messages can be lost.
 pub async fn exchange<Own, Sent: Serialize, Received: DeserializeOwned>(
     cluster: &ClusterHandle,
     subject: &'static str,

@@ -74,11 +74,6 @@ impl SimulatedLog {
     pub fn records(&self) -> Vec<(Seq, Record)> {
         self.0.lock().records.iter().enumerate().map(|(at, record)| (at as Seq + 1, record.clone())).collect()
     }
-
-    /// Changes the probabilities of faults.
-    pub fn set_faults(&self, faults: Faults) {
-        self.0.lock().faults = faults;
-    }
 }
 
 impl Inner {

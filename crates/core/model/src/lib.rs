@@ -58,3 +58,6 @@ pub use relation::Relation;
 
 /// Milliseconds since the Unix epoch.
 pub type TimestampMs = u64;
+
+/// The length of a day without a clock change.
+pub const DAY_MS: TimestampMs = 24 * 60 * 60 * 1000;

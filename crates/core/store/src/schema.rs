@@ -112,5 +112,5 @@ pub(crate) fn fingerprint() -> String {
         let category = one.category.map_or(0, |category| category as u8);
         hash.update(format!("{} {category} {} {}", one.kind, one.people, one.erased.is_empty()));
     }
-    hash.finalize().iter().take(8).map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(&hash.finalize()[..8])
 }

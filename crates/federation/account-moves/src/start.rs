@@ -4,7 +4,7 @@ use alphorn_engine::budget::Rate;
 use alphorn_federation::config::FederationConfig;
 use alphorn_host::node::Node;
 use alphorn_http::App;
-use alphorn_model::ServerName;
+use alphorn_model::{DAY_MS, ServerName};
 use axum::Router;
 
 use crate::{Moves, Options};
@@ -16,7 +16,6 @@ pub const RATES: [(&str, Rate); 4] = [
     ("move handover", Rate { per_second: 5.0, burst: 500.0 }),
     ("move join", Rate { per_second: 1.0, burst: 100.0 }),
 ];
-const DAY_MS: u64 = 24 * 3_600_000;
 
 /// Starts the background task if federation is enabled, and returns the routes.
 pub fn start(node: &Node, app: &App) -> Router<App> {

@@ -1,14 +1,12 @@
 //! One message for each group of Alertmanager's alerts, which is edited until the group is resolved.
 
 use alphorn_engine::token_hash;
-use alphorn_model::{Refusal, TimestampMs, fact::HookFact};
+use alphorn_model::{DAY_MS, Refusal, fact::HookFact};
 use alphorn_payloads::Text;
 use alphorn_store::StoredHook;
 use serde_json::{Value, json};
 
 use crate::service::{Hooks, content_of, parse_room};
-
-const DAY_MS: TimestampMs = 86_400_000;
 
 /// The number of alerts by which the next notification is recognised as being about the same outage.
 const REMEMBERED_ALERTS_MAX: usize = 20;

@@ -17,10 +17,10 @@ mod plan;
 mod reading;
 pub mod support;
 
+use alphorn_model::DAY_MS;
 pub use api::{HistorySource, routes};
 pub use history::{Histories, History, SAMPLE_INTERVAL};
 pub use plan::{Outlook, StoragePlan, plan};
 pub use reading::{Reading, Storage};
 
 const HOUR_MS: u64 = 3_600_000;
-const DAY_MS: u64 = 24 * HOUR_MS;

@@ -28,8 +28,11 @@ use alphorn_host::control::ControlError;
 use alphorn_host::data_dir::write_file;
 use alphorn_host::node::Node;
 use alphorn_log_server::files::LocalCluster;
-use alphorn_model::fact::{Actor, AdministrationFact, AuditAction};
 use alphorn_model::{Aggregate, Fact, release};
+use alphorn_model::{
+    DAY_MS,
+    fact::{Actor, AdministrationFact, AuditAction},
+};
 use anyhow::Context as _;
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -40,7 +43,6 @@ use parking_lot::Mutex;
 use quiet_time::QuietTime;
 use request::{Progress, Request};
 
-const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 /// How often the state is read.
 const OBSERVE_INTERVAL: Duration = Duration::from_secs(3);
 /// Without a response of the log servers in this time, the state contains only the nodes that are up.

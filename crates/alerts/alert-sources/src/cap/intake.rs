@@ -12,7 +12,7 @@ use alphorn_alerts::{
 };
 use alphorn_engine::{Engine, ReadError};
 use alphorn_model::{
-    Aggregate, ErrorCode, Fact, Position, Refusal, TimestampMs,
+    Aggregate, DAY_MS, ErrorCode, Fact, Position, Refusal, TimestampMs,
     cap::{CapSeverity, CapSource, Warning, WarningState},
     fact::CapFact,
     text::{fold, is_in_word},
@@ -26,7 +26,6 @@ use crate::queries::cap::CapQueries as _;
 use crate::{sources::shorten, texts::SourceTexts};
 
 const HOUR_MS: TimestampMs = 3_600_000;
-const DAY_MS: TimestampMs = 24 * HOUR_MS;
 
 /// Most messages of one source that are stored within an hour.
 const HOURLY_MESSAGES_MAX: u32 = 600;

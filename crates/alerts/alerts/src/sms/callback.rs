@@ -6,7 +6,7 @@ use alphorn_alert_channels::sms::report::SmsReport;
 use alphorn_alert_tables::Alert;
 use alphorn_engine::budget::{Caller, Subject};
 use alphorn_http::{App, RawBody, Result, bearer_token};
-use alphorn_model::{ErrorCode, Refusal, phone};
+use alphorn_model::{DAY_MS, ErrorCode, Refusal, phone};
 use axum::{
     Extension,
     extract::{FromRequest as _, Request, State},
@@ -23,7 +23,6 @@ use crate::{
 };
 
 const BODY_BYTES_MAX: usize = 16 << 10;
-const DAY_MS: u64 = 24 * 3_600_000;
 
 /// Returns true if people can reply to a text message. Any gateway may send it, so all of them have to report replies.
 pub(crate) fn takes_replies(settings: &Settings) -> bool {

@@ -145,12 +145,6 @@ impl PowerLevels {
         let default = if is_state { self.state_default } else { self.events_default };
         self.events.get(event_type).copied().unwrap_or(default)
     }
-
-    /// Whether a user has the level for a notification key such as `room`.
-    #[must_use]
-    pub fn may_notify(&self, user: &UserId, key: &str) -> bool {
-        self.of_user(user).reaches(self.notifications.get(key).copied().unwrap_or(50))
-    }
 }
 
 fn default_of(field: Field) -> i64 {

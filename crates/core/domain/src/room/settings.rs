@@ -73,18 +73,6 @@ impl RoomState {
         HistoryVisibility::from_content(event.map(|event| &*event.content))
     }
 
-    /// Whether guests can join.
-    #[must_use]
-    pub fn guests_may_join(&self) -> bool {
-        #[derive(Deserialize)]
-        struct Content<'a> {
-            #[serde(borrow)]
-            guest_access: Cow<'a, str>,
-        }
-        self.content::<Content<'_>>("m.room.guest_access")
-            .is_some_and(|content| content.guest_access == "can_join")
-    }
-
     /// Whether encryption is enabled.
     #[must_use]
     pub fn is_encrypted(&self) -> bool {

@@ -4,7 +4,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use alphorn_config::{Config, outgoing};
-use alphorn_model::{Clock as _, SystemClock};
+use alphorn_model::{Clock as _, DAY_MS, SystemClock};
 use alphorn_store::progress::TaskProgress;
 
 use crate::data_dir::{LAST_BACKUP, read_text};
@@ -12,7 +12,6 @@ use crate::doctor::Finding;
 use crate::os;
 
 const PROXY_TIMEOUT: Duration = Duration::from_secs(5);
-const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 const BACKUP_DAYS_MAX: u64 = 2;
 const FREE_BYTES_MIN: u64 = 2 << 30;
 const GIB: f64 = (1 << 30) as f64;

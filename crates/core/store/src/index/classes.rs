@@ -1,6 +1,6 @@
 //! Classes of rooms, and how many messages their lifetimes have destroyed in a day.
 
-use alphorn_model::{Position, TimestampMs, compliance::Class};
+use alphorn_model::{DAY_MS, Position, TimestampMs, compliance::Class};
 
 use super::{Write, protection::extend_protection};
 use crate::sql::{from_json, to_json};
@@ -8,8 +8,6 @@ use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
 
 /// Most classes of a server.
 pub const CLASSES_MAX: usize = 50;
-
-const DAY_MS: TimestampMs = 24 * 3_600_000;
 
 /// A class.
 #[derive(Debug, Clone)]

@@ -151,7 +151,7 @@ impl<'a> Replay<'a> {
 
     /// Marks a receipt in the file of its owner as something that an erasure removes.
     fn make_erasable(&self, write: &Write<'_>, room: &str, category: Category) -> Result<()> {
-        // It opens the erasure again.
+        // A receipt of an erased person makes that erasure due again, which only a rebuild can derive.
         if self.erased.contains(write.subject) {
             return Err(needs_rebuild(write));
         }

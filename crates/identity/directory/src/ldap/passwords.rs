@@ -15,7 +15,7 @@ use alphorn_http::{
     declarations::{DIRECTORY, DeclaredState},
     settings::Settings,
 };
-use alphorn_model::provisioning::DirectorySource::Ldap;
+use alphorn_model::{DAY_MS, provisioning::DirectorySource::Ldap};
 use alphorn_model::{ErrorCode, Refusal, provisioning::PersonStatus};
 use alphorn_store::Reader;
 use futures_util::{FutureExt as _, future::BoxFuture};
@@ -28,8 +28,6 @@ use super::{
     password_state::PasswordState,
 };
 use crate::{queries::Queries as _, report::Report};
-
-const DAY_MS: u64 = 24 * 3_600_000;
 
 /// How long after the failure of the directory saved passwords are valid, unless an administrator declares the failure.
 const GRACE_MS: u64 = 14 * DAY_MS;

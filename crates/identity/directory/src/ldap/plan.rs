@@ -316,8 +316,7 @@ impl Plan {
         }
         let changes = serde_json::to_vec(&(&self.locks, &self.unlocks, &self.removals))
             .map_err(|error| Refusal::caused_by(&error))?;
-        let fingerprint: String =
-            Sha256::digest(changes).iter().take(16).map(|byte| format!("{byte:02x}")).collect();
+        let fingerprint = hex::encode(&Sha256::digest(changes)[..16]);
         self.is_confirmed = state.fingerprint == fingerprint && now < state.confirmed_at + window_ms(Ldap);
         self.report.stop = (!self.is_confirmed).then_some(Stop { people: counts.0 + counts.1, fingerprint });
         Ok(())

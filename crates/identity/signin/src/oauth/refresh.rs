@@ -56,7 +56,7 @@ impl RefreshToken {
     /// Derives a pair of tokens from a secret. Also returns the key under which the refresh token is stored.
     pub(super) fn issue(&self, service: &SignIn, secret: &str) -> (Session, String) {
         let bytes = service.derive("access token", &[secret]);
-        let digits: String = bytes.iter().take(20).map(|byte| format!("{byte:02x}")).collect();
+        let digits = hex::encode(&bytes[..20]);
         let refresh_token = format!("{PREFIX}{}", service.seal_repeatably(PURPOSE, secret, self));
         let key = storage_key(&refresh_token);
         let session = Session {

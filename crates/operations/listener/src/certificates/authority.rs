@@ -8,8 +8,8 @@ use std::sync::Arc;
 use alphorn_config::{Config, domain_of};
 use alphorn_host::addresses::outward_addresses;
 use alphorn_host::data_dir::{DataDir, make_private_folder, read_text, write_file};
-use alphorn_model::cluster_time::EARLIEST_MS;
 use alphorn_model::{Clock, OwnedServerName, ServerName, TimestampMs};
+use alphorn_model::{DAY_MS, cluster_time::EARLIEST_MS};
 use rcgen::{
     BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer,
     KeyPair, KeyUsagePurpose,
@@ -22,7 +22,6 @@ use crate::certificates::CertificateError;
 use crate::certificates::authority_key::KeyFile;
 use crate::certificates::constraints::Constraints;
 
-const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 const AUTHORITY_DAYS: u64 = 20 * 365;
 /// Apple's systems refuse server certificates that are valid for longer than 398 days.
 const SERVER_DAYS: u64 = 397;

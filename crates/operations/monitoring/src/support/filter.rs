@@ -19,7 +19,7 @@ const CLAUSES_MAX: usize = 12;
 pub fn pseudonym(key: &[u8], name: &str) -> String {
     let Ok(mac) = Hmac::<Sha256>::new_from_slice(key) else { return "#".to_owned() };
     let hash = mac.chain_update(name).finalize().into_bytes();
-    hash.iter().take(6).fold("#".to_owned(), |text, byte| format!("{text}{byte:02x}"))
+    format!("#{}", hex::encode(&hash[..6]))
 }
 
 /// Lets text pass only if it is a part of the program, which is public, and replaces all other text by keyed hashes.
