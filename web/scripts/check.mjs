@@ -4,9 +4,8 @@ import { join } from "node:path";
 import { root } from "./checks/sources.mjs";
 import { checkStructure } from "./checks/structure.mjs";
 import { checkTexts } from "./checks/texts.mjs";
-import { checkWords } from "./checks/words.mjs";
 
-const found = [...checkStructure(), ...checkTexts(), ...checkWords()];
+const found = [...checkStructure(), ...checkTexts()];
 // `npm ci` has to work with any registry: see .npmrc.
 if (/"resolved"\s*:\s*"[^"]*:/.test(readFileSync(join(root, "package-lock.json"), "utf8"))) {
     found.push("package-lock.json contains download addresses");

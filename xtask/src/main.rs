@@ -30,7 +30,7 @@ usage: cargo xtask TASK
   nats              find or download the NATS server for tests, and print its path
   package           create and test a Debian package, a container image and an archive (see `cargo xtask package --help`)
   ci [OPTIONS]      run the tests, like ./test (see `cargo xtask ci --help`)
-  tidy              check what the compiler cannot: layers, import circles, licences, names, wording, documentation
+  tidy              check what the compiler cannot: layers, import circles, names, documentation
   advisories        look for known vulnerabilities in dependencies (needs internet access)
 ";
 

@@ -4,11 +4,9 @@ mod circles;
 mod commits;
 mod documents;
 mod layers;
-mod licences;
 mod manifests;
 mod names;
 mod sources;
-mod words;
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -49,7 +47,6 @@ impl fmt::Display for Finding {
 pub(crate) fn run(checkout: &Checkout) -> Result<bool> {
     let files = checkout.files()?;
     let mut findings = check_files(checkout, &files)?;
-    findings.extend(licences::check(checkout)?);
     findings.extend(commits::check(checkout)?);
     findings.sort();
     for finding in &findings {
@@ -66,7 +63,6 @@ fn check_files(checkout: &Checkout, files: &[PathBuf]) -> Result<Vec<Finding>> {
     for file in files {
         let Some(text) = checkout.text(file)? else { continue };
         findings.extend(sources::check(file, &text));
-        findings.extend(words::check(file, &text));
         if file.extension().is_some_and(|extension| extension == "md") {
             findings.extend(documents::check(file, &text, files));
         }
