@@ -268,10 +268,10 @@ fn start_trimming(node: &Node, alerts: &Alerts) {
 mod tests {
     #[test]
     fn the_reference_page_is_current() {
-        let page = include_str!("../../../docs/configuration.md");
+        let page = include_str!("../../../docs/reference/configuration.md");
         assert!(
             page == super::schema().reference_page(),
-            "docs/configuration.md is stale: run `alphorn config reference > docs/configuration.md`"
+            "the page is stale: run `alphorn config reference > docs/reference/configuration.md`"
         );
     }
 }
