@@ -24,8 +24,11 @@ if [ "${1:-}" = --packages ]; then
   exit
 fi
 
-sources=(index.html setup.html manual.html ../docs/*.md package.json package-lock.json vite.config.ts tsconfig.json src public scripts build)
-key=$(find "${sources[@]}" -type f ! -name '*.gen.ts' -print0 | LC_ALL=C sort -z | xargs -0 sha256sum | hash_of)
+sources=(index.html setup.html manual.html package.json package-lock.json vite.config.ts tsconfig.json src public scripts build)
+# What build/manual/sources.ts reads. crates/client/web/build.rs copies the same.
+manual=(../docs ../bench/results ../CHANGELOG.md)
+key=$(find "${sources[@]}" "${manual[@]}" -type f ! -name '*.gen.ts' \
+  ! -path '../docs/decisions/*' ! -path '../docs/contributors/*' -print0 | LC_ALL=C sort -z | xargs -0 sha256sum | hash_of)
 if [ -f dist/index.html ] && [ "$(cat dist/.key 2>/dev/null)" = "$key" ]; then
   exit 0
 fi

@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { build, type Plugin } from "vite";
+import { ATTACHMENTS } from "./manual/sources.ts";
 
 /** Files that the service worker does not store: source maps, compressed copies, the manifest, and itself. */
 const LEFT_OUT = /(\.map|\.br|\.gz|^\.vite\/.*|^sw\.js)$/;
@@ -39,9 +40,12 @@ export function serviceWorker(): Plugin {
                     hash.update(file)
                         .update("\0")
                         .update(readFileSync(join(outDir, file)));
+
+                const paths = files.map((file) => (file === "index.html" ? "/" : `/${file}`));
                 const shell = {
                     version: hash.digest("hex").slice(0, 16),
-                    files: files.map((file) => (file === "index.html" ? "/" : `/${file}`)),
+                    files: paths.filter((path) => !path.startsWith(ATTACHMENTS)),
+                    manualFiles: paths.filter((path) => path.startsWith(ATTACHMENTS)),
                 };
                 await build({
                     root,

@@ -1,11 +1,13 @@
 // `npm run budget`: limits the JavaScript that a browser loads until the room list and a room are visible. Compressed
-// with brotli, without the WebAssembly cryptography.
-import { readFileSync } from "node:fs";
+// with brotli, without the WebAssembly cryptography. It also limits the text of the manual, which every browser
+// downloads afterwards, in the background.
+import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { brotliCompressSync } from "node:zlib";
 import { root } from "./checks/sources.mjs";
 
 const KB_MAX = 350;
+const MANUAL_KB_MAX = 400;
 const dist = join(root, "dist");
 const manifest = JSON.parse(readFileSync(join(dist, ".vite/manifest.json"), "utf8"));
 
@@ -36,4 +38,8 @@ for (const file of files) {
 }
 const kb = total / 1024;
 console.log(`${kb.toFixed(1).padStart(8)} kB in all, at most ${KB_MAX}`);
-if (kb > KB_MAX) process.exit(1);
+
+const manualKb = statSync(join(dist, `${manifest["manual.html"].file}.br`)).size / 1024;
+console.log(`${manualKb.toFixed(1).padStart(8)} kB for the text of the manual, at most ${MANUAL_KB_MAX}`);
+
+if (kb > KB_MAX || manualKb > MANUAL_KB_MAX) process.exit(1);

@@ -46,6 +46,9 @@ fn build_client(web: &Path, out: &Path) -> io::Result<PathBuf> {
     let copy = out.join("web");
     copy_sources(web, &copy)?;
     copy_sources(&web.join("../docs"), &out.join("docs"))?;
+    copy_sources(&web.join("../bench/results"), &out.join("bench/results"))?;
+    fs::copy(web.join("../CHANGELOG.md"), out.join("CHANGELOG.md"))?;
+
     let status = Command::new("bash").arg(copy.join("build.sh")).stdout(io::stderr()).status()?;
     if !status.success() {
         return Err(io::Error::other(

@@ -1,4 +1,4 @@
 declare module "virtual:manual" {
-    const pages: import("./search.ts").ManualPage[];
-    export default pages;
+    const manual: import("./types.ts").Manual;
+    export default manual;
 }

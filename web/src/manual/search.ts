@@ -1,13 +1,9 @@
 /** Finds the sections of the manual that contain all words of a query. Pure. */
 
-export interface ManualPage {
-    name: string;
-    html: string;
-}
-
 export interface Section {
-    /** The id of its heading. */
+    /** The address of its heading. */
     id: string;
+    /** The title of its page. */
     page: string;
     heading: string;
     text: string;
@@ -17,30 +13,65 @@ const RESULTS_MAX = 40;
 const EXCERPT_BEFORE = 60;
 const EXCERPT_LENGTH = 220;
 
-/** "email" finds "e-mail". */
-const fold = (text: string): string => text.toLowerCase().replaceAll("-", "");
+const HEADING_SCORE = 10;
+const TITLE_SCORE = 5;
+/** Each occurrence in the text counts one. */
+const TEXT_SCORE_MAX = 4;
+
+/** These pages rank below a task that names a word in a heading, and above one that only mentions it. */
+const REFERENCE = /^\/(reference|measurements)\/|\/index\//;
+const REFERENCE_WEIGHT = 0.4;
+
+/** "How do I restore a backup" finds the same as "restore backup". */
+const STOP_WORDS = new Set(["a", "an", "the", "to", "of", "how", "do", "i", "my"]);
+
+/** "port" does not find "report", and "email" finds "e-mail". */
+const patternOf = (word: string): RegExp => new RegExp(`(?<![a-z])${[...word].join("-?")}`, "gi");
 
 /** "invite" finds "inviting". */
 const stem = (word: string): string => word.replace(/(?<=.{4})(ing|ed|es|e|s)$/, "");
 
-/** Headings count most. The text of a result is the part around its first match. */
+/** Returns 0 unless each pattern occurs. */
+function scoreOf({ id, page, heading, text }: Section, patterns: readonly RegExp[]): number {
+    const scores = patterns.map(
+        (pattern) =>
+            (heading.match(pattern) ? HEADING_SCORE : 0) +
+            (page.match(pattern) ? TITLE_SCORE : 0) +
+            Math.min(text.match(pattern)?.length ?? 0, TEXT_SCORE_MAX),
+    );
+    if (scores.includes(0)) return 0;
+
+    const weight = REFERENCE.test(id) ? REFERENCE_WEIGHT : 1;
+    return weight * scores.reduce((sum, score) => sum + score, 0);
+}
+
+function excerpt(text: string, patterns: readonly RegExp[]): string {
+    const match = patterns.map((pattern) => text.search(pattern)).find((index) => index >= 0) ?? 0;
+    const start = match > EXCERPT_BEFORE ? text.lastIndexOf(" ", match - EXCERPT_BEFORE) + 1 : 0;
+    const end = start + EXCERPT_LENGTH;
+    return `${start > 0 ? "…" : ""}${text.slice(start, end)}${end < text.length ? "…" : ""}`;
+}
+
+/** A task is listed once, with its best section. The text of a result is the part around its first match. */
 export function search(sections: readonly Section[], query: string): Section[] {
-    const words = (fold(query).match(/[\p{L}\p{N}_]+/gu) ?? []).map(stem);
-    const found = sections.flatMap((section) => {
-        const [page, heading, text] = [fold(section.page), fold(section.heading), fold(section.text)];
-        const scores = words.map(
-            (word) =>
-                (heading.includes(word) ? 10 : 0) +
-                (page.includes(word) ? 5 : 0) +
-                Math.min(text.split(word).length - 1, 4),
-        );
-        if (words.length === 0 || scores.includes(0)) return [];
-        const start = Math.max(0, section.text.toLowerCase().indexOf(words[0] ?? "") - EXCERPT_BEFORE);
-        const excerpt = `${start > 0 ? "…" : ""}${section.text.slice(start, start + EXCERPT_LENGTH)}…`;
-        return [{ score: scores.reduce((sum, score) => sum + score), section: { ...section, text: excerpt } }];
-    });
-    return found
-        .sort((one, other) => other.score - one.score)
-        .slice(0, RESULTS_MAX)
-        .map(({ section }) => section);
+    const typed: string[] =
+        query
+            .toLowerCase()
+            .replaceAll("-", "")
+            .match(/[\p{L}\p{N}_]+/gu) ?? [];
+    const meaningful = typed.filter((word) => !STOP_WORDS.has(word));
+    const patterns = (meaningful.length > 0 ? meaningful : typed).map(stem).map(patternOf);
+
+    const ranked = sections
+        .map((section) => ({ section, score: scoreOf(section, patterns) }))
+        .filter(({ score }) => score > 0)
+        .sort((one, other) => other.score - one.score);
+
+    const results = new Map<string, Section>();
+    for (const { section } of ranked) {
+        const key = REFERENCE.test(section.id) ? section.id : section.page;
+        if (!results.has(key)) results.set(key, { ...section, text: excerpt(section.text, patterns) });
+        if (results.size === RESULTS_MAX) break;
+    }
+    return [...results.values()];
 }

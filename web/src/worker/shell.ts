@@ -5,8 +5,10 @@ import { SHARE_PATH } from "../model/sharedContent.ts";
 export interface Shell {
     /** Changes whenever one of the files changes. */
     version: string;
-    /** The paths of all files; `/` is the page itself. */
+    /** The paths of the files that every browser stores; `/` is the page itself. */
     files: readonly string[];
+    /** The pictures and API documents of the manual, which only its readers store. */
+    manualFiles: readonly string[];
 }
 
 export const PREFIX = "alphorn-shell-";
@@ -19,14 +21,15 @@ const SERVER = /^\/(_matrix|_alphorn|_synapse|\.well-known|oauth2|sign-in|accoun
 /** Addresses that do not open the client. */
 const OTHER_PAGES = ["/sw.js", "/certificate", "/setup.html"];
 
-export type Plan = "page" | "file" | "share" | "network";
+export type Plan = "page" | "manual" | "file" | "share" | "network";
 
 /** How a request is handled. */
 export function planFor(request: { method: string; mode: string; url: string }, origin: string, shell: Shell): Plan {
     const url = new URL(request.url);
     if (request.method === "POST" && url.origin === origin && url.pathname === SHARE_PATH) return "share";
     if (request.method !== "GET" || url.origin !== origin || SERVER.test(url.pathname)) return "network";
-    if (url.pathname === "/manual.html") return "file";
+    if (url.pathname === "/manual.html") return "manual";
+    if (shell.manualFiles.includes(url.pathname)) return "file";
     if (request.mode === "navigate") return OTHER_PAGES.includes(url.pathname) ? "network" : "page";
     if (url.pathname.startsWith("/assets/") || shell.files.includes(url.pathname)) return "file";
     return "network";

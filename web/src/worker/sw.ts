@@ -2,6 +2,9 @@
  * The service worker: opens the client without a server. It stores all files of a version or none, and answers from
  * this copy. A new version is stored in addition, and used after the next reload. Older versions remain while a page
  * uses them. Responses of the server's API are never stored here.
+ *
+ * The text of the manual is part of each version. Its pictures are added in browsers that have opened the manual or
+ * the administration, and a version is complete without them.
  */
 
 import {
@@ -25,11 +28,17 @@ const shell: Shell = __SHELL__;
 const ANSWER_MS = 2_000;
 /** The minimum time between two comparisons with the server. */
 const COMPARE_MS = 10 * 60 * 1000;
+/** An empty entry, from which the next version learns that this browser stores the whole manual. */
+const MANUAL_MARKER = "/manual-is-wanted";
 let comparedAt = 0;
 
 self.addEventListener("install", (event) => {
     // Pages of older versions can continue, because their files remain.
-    event.waitUntil(fill().then(() => self.skipWaiting()));
+    event.waitUntil(
+        fill()
+            .then(renewManual)
+            .then(() => self.skipWaiting()),
+    );
 });
 
 self.addEventListener("activate", (event) => {
@@ -40,6 +49,7 @@ self.addEventListener("message", (event) => {
     const kind = (event.data as { kind?: unknown } | null)?.kind;
     if (kind === "tidy") event.waitUntil(tidy());
     if (kind === "refresh") event.waitUntil(compare());
+    if (kind === "store-manual") event.waitUntil(storeManual());
     if (kind === "check") event.waitUntil(check().then((state) => event.ports[0]?.postMessage(state)));
 });
 
@@ -48,6 +58,9 @@ self.addEventListener("fetch", (event) => {
     if (plan === "page") {
         event.respondWith(page(event.request));
         if (Date.now() - comparedAt >= COMPARE_MS) event.waitUntil(compare());
+    } else if (plan === "manual") {
+        event.respondWith(file(event.request));
+        event.waitUntil(storeManual());
     } else if (plan === "file") {
         event.respondWith(file(event.request));
     } else if (plan === "share") {
@@ -95,6 +108,24 @@ async function fill(): Promise<void> {
         await caches.delete(name);
         throw error;
     }
+}
+
+/** Adds the missing files of the manual, one at a time, so that the client stays responsive on a slow connection. */
+async function storeManual(): Promise<void> {
+    try {
+        const cache = await caches.open(cacheName(shell.version));
+        await cache.put(MANUAL_MARKER, new Response());
+
+        for (const path of shell.manualFiles) {
+            if (!(await cache.match(path, { ignoreVary: true }))) await put(cache, path);
+        }
+    } catch {
+        // The manual says which picture is missing, and the next visit tries again.
+    }
+}
+
+async function renewManual(): Promise<void> {
+    if (await caches.match(MANUAL_MARKER)) await storeManual();
 }
 
 /** Says whether every file is stored, after fetching those that have been deleted. */

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { cacheName, unusedVersions, planFor } from "../../src/worker/shell.ts";
 
-const shell = { version: "v2", files: ["/", "/boot.js", "/assets/index-b.js"] };
+const shell = { version: "v2", files: ["/", "/boot.js", "/assets/index-b.js"], manualFiles: ["/assets/manual/a.webp"] };
 const origin = "https://a.example";
 const plan = (path: string, more: object = {}) =>
     planFor({ method: "GET", mode: "cors", url: new URL(path, origin).href, ...more }, origin, shell);
@@ -28,6 +28,11 @@ describe("the service worker", () => {
         expect(plan("/assets/old-chunk.js")).toBe("file");
         expect(plan("/boot.js")).toBe("file");
         expect(plan("/unknown.txt")).toBe("network");
+    });
+
+    it("opens the manual and its pictures instead of the client", () => {
+        expect(plan("/manual.html#/alerts", { mode: "navigate" })).toBe("manual");
+        expect(plan("/assets/manual/a.webp", { mode: "navigate" })).toBe("file");
     });
 
     it("keeps a version while a page uses it", () => {

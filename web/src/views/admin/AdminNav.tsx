@@ -1,4 +1,5 @@
 import { BookOpen } from "lucide-react";
+import { useEffect } from "react";
 import { Link } from "../Link.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { routeOf, type Entry } from "./entries.ts";
@@ -10,8 +11,15 @@ interface Props {
     section?: string;
 }
 
+/** Administrators need the manual most when the server is down, so their browsers store its pictures in advance. */
+function storeManual(): void {
+    void navigator.serviceWorker?.ready.then(({ active }) => active?.postMessage({ kind: "store-manual" }));
+}
+
 export function AdminNav({ entries, current, section }: Props) {
     const t = useTranslation();
+    useEffect(storeManual, []);
+
     return (
         <nav className="side adm-nav" aria-label={t("admin.title")} tabIndex={-1} data-region="list">
             <header>
