@@ -116,7 +116,7 @@ class Kannel:
     """Kannel with its fake SMSC, which plays the phones. The groups for Alphorn are those of the documentation."""
 
     def __init__(self):
-        page = (Path(__file__).parents[3] / "docs/channels.md").read_text()
+        page = (Path(__file__).parents[3] / "docs/alerts/kannel.md").read_text()
         documented = re.search(r"```ini\n(.*?)```", page, re.DOTALL)[1]
         documented = documented.replace("https://chat.example.org", BASE_URL).replace("CALLBACK_TOKEN", TOKEN)
         config = write(
