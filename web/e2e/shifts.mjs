@@ -57,8 +57,19 @@ export async function signOut(page) {
         await page.click('button[aria-label="Account"], .rail .me');
         await page.click('[role="menuitem"]:has-text("Sign out")');
     }
-    await page.click('.dlg footer button:has-text("Sign out")');
-    await page.waitForSelector('input[name="user"]');
+    await confirmSignOut(page);
+}
+
+/** Answers the dialog. On a busy machine, a new account is still saving its keys, and the dialog asks again. */
+export async function confirmSignOut(page) {
+    const button = page.locator('.dlg footer button:has-text("Sign out")');
+    const question = page.getByText("could not confirm in time");
+    const form = page.locator('input[name="user"]');
+
+    await button.click();
+    await question.or(form).waitFor();
+    if (await question.isVisible()) await button.click();
+    await form.waitFor();
 }
 
 export function reads(page, text) {

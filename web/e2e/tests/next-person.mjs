@@ -1,5 +1,6 @@
 // Several users of one device, and a device that blocks storage.
 import { say, signIn, until } from "../harness.mjs";
+import { confirmSignOut } from "../shifts.mjs";
 
 /** Everything that the browser stores for the page, as text. */
 function keptIn(page) {
@@ -44,14 +45,7 @@ export const tests = {
         await page.waitForTimeout(1_500);
         await page.click(".rail .me, .rail .foot button");
         await page.click('[role="menuitem"]:has-text("Sign out")');
-        await page.click(
-            '[role="alertdialog"] button:has-text("Sign out"), [role="dialog"] button:has-text("Sign out")',
-        );
-        // On a busy machine, the new account is still saving its keys, and the dialog asks again.
-        const question = page.getByText("could not confirm in time");
-        await question.or(page.locator('input[name="password"]')).waitFor();
-        if (await question.isVisible()) await page.click('.dlg footer button:has-text("Sign out")');
-        await page.waitForSelector('input[name="password"]');
+        await confirmSignOut(page);
         if (new URL(page.url()).pathname !== "/")
             throw new Error(`the address still names what was open: ${page.url()}`);
         await signIn(page, bruno);

@@ -1,6 +1,7 @@
 // Encrypted chats between two users.
 import assert from "node:assert/strict";
 import { offlineReady, say, signIn, until } from "../harness.mjs";
+import { confirmSignOut } from "../shifts.mjs";
 
 /** Anna starts a chat with Beat. At the end, both have it open. */
 export async function conversation({ server, browser }, devices = {}) {
@@ -166,8 +167,7 @@ export const tests = {
         await say(a, "Nobody finds this later");
         await a.click(".rail .me");
         await a.click('[role="menuitem"]:has-text("Sign out")');
-        await a.click('.dlg footer button:has-text("Sign out")');
-        await a.waitForSelector('input[name="user"]');
+        await confirmSignOut(a);
         const left = await a.evaluate(async () => (await indexedDB.databases()).map((one) => one.name));
         assert.deepEqual(
             left.filter((name) => /crypto|sync/.test(name ?? "")),
