@@ -44,6 +44,27 @@ async fn run(server: &Server, arguments: &[&str]) -> String {
 }
 
 #[tokio::test]
+async fn log_lines_name_their_request_without_its_path() {
+    let server = Server::builder().config("[log]\nlevel = 'info,alphorn_host=debug'").start().await;
+    let anna = server.register("anna").await;
+    let path = "/_matrix/client/v3/devices/A-PRIVATE-NAME";
+    anna.get(path).await.expect_error(404, "M_NOT_FOUND");
+    anna.get(path).await.expect_error(404, "M_NOT_FOUND");
+
+    let log = server.log_text();
+    let lines = log.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
+    let spans: Vec<_> = lines
+        .map(|line| line["spans"][0].clone())
+        .filter(|span| span["route"].as_str().is_some_and(|route| route.contains("/devices/")))
+        .collect();
+
+    assert_eq!(spans.len(), 2, "{log}");
+    assert_eq!(spans[0]["method"], "GET");
+    assert_ne!(spans[0]["id"], spans[1]["id"]);
+    assert!(!log.contains("A-PRIVATE-NAME"));
+}
+
+#[tokio::test]
 async fn figures_are_unknown_until_they_are_measured_and_survive_a_restart() {
     let mut server = Server::start().await;
     let (root, anna) = (administrator(&server).await, server.register("anna").await);
