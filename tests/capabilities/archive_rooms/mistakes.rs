@@ -31,7 +31,8 @@ fn a_secret_that_is_typed_instead_of_a_file_name_is_not_repeated() {
 
 #[test]
 fn the_archiver_refuses_the_reviewers_of_the_documentation() {
-    let page = read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/archive.md")).unwrap();
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/records/set-up-supervision.md");
+    let page = read_to_string(path).unwrap();
     let example = page.split("```").find_map(|block| block.strip_prefix("toml")).unwrap();
     let archive = Archive::ceremony();
     write(archive.file("rules.toml"), example).unwrap();
