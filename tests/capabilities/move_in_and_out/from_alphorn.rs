@@ -64,6 +64,23 @@ async fn the_export_of_an_imported_export_is_equal() {
 }
 
 #[tokio::test]
+async fn a_password_that_browsers_derive_survives_the_move() {
+    let old = Server::start().await;
+    let folder = tempfile::tempdir().unwrap();
+    let export = path(folder.path(), "export");
+    let added = report(&old, &["user", "add", "carla", "--generate"]);
+    report(&old, &["export", &export]);
+    assert!(contents(Path::new(&export)).values().any(|text| text.contains("$alphorn1")));
+
+    let mut new = new_server();
+    report(&new, &["import", "alphorn", &export]);
+    new.launch().await.unwrap();
+
+    let body = json!({ "type": "m.login.password", "user": "carla", "password": added["password"] });
+    new.post("/_matrix/client/v3/login", body).await.expect_ok();
+}
+
+#[tokio::test]
 async fn an_export_names_the_holds_that_it_leaves_behind() {
     let (server, folder) = (Server::start().await, tempfile::tempdir().unwrap());
     server.register("anna").await;

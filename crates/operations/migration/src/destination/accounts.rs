@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use alphorn_engine::sign_in_secret::SaltedValue;
 use alphorn_model::{
     Aggregate, Fact, OwnedRoomId, OwnedUserId, RawJson, UserId,
     alert::is_service,
@@ -273,6 +274,7 @@ fn obstacle(item: &Item) -> Result<Option<&'static str>> {
 }
 
 fn is_usable_hash(hash: &str) -> bool {
+    let hash = SaltedValue::parse(hash).map_or(hash, |salted| salted.value);
     match hash.split('$').collect::<Vec<_>>().as_slice() {
         ["", "2a" | "2b" | "2y", cost, _] => cost.parse().is_ok_and(|cost: u8| cost <= BCRYPT_COST_MAX),
         ["", "argon2id", ..] => true,
