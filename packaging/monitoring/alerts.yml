@@ -51,7 +51,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.job }} is about to miss its objective for {{ $labels.objective }}"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornbudgetburnsfast
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/server-is-slow.md#alphornbudgetburnsfast
 
       - alert: AlphornBudgetBurnsSlowly
         expr: |
@@ -61,7 +61,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.job }} misses its objective for {{ $labels.objective }} if this continues"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornbudgetburnsslowly
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/server-is-slow.md#alphornbudgetburnsslowly
 
   - name: alphorn-failures
     interval: 15s
@@ -72,7 +72,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "No node of {{ $labels.job }} serves clients"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphorndown
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/server-is-down.md#alphorndown
 
       - alert: AlphornNotWritable
         expr: |
@@ -82,7 +82,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "No node of {{ $labels.job }} accepts messages"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornnotwritable
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/messages-wait.md#alphornnotwritable
 
       - alert: AlphornActiveSiteLost
         expr: |
@@ -92,7 +92,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Only the standby site of {{ $labels.job }} runs"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornactivesitelost
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/machine-is-gone.md#alphornactivesitelost
 
       - alert: AlphornMetricsMissing
         expr: absent(up{job=~"alphorn.*"})
@@ -100,7 +100,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Prometheus has no target for Alphorn"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornmetricsmissing
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/server-is-down.md#alphornmetricsmissing
 
       - alert: AlphornNodeDown
         expr: |
@@ -110,7 +110,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Nodes of {{ $labels.job }} that are down or not ready: {{ $value }}"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornnodedown
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/machine-is-gone.md#alphornnodedown
 
       - alert: AlphornReplicaMissing
         expr: min by (job) (alphorn_cluster_replicas - alphorn_cluster_replicas_current) > 0
@@ -118,7 +118,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.job }} stops accepting messages if another machine fails"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornreplicamissing
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/machine-is-gone.md#alphornreplicamissing
 
       - alert: AlphornNodeFenced
         expr: alphorn_cluster_fenced == 1
@@ -126,7 +126,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} is fenced"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornnodefenced
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/replication.md#alphornnodefenced
 
       - alert: AlphornNodeLags
         expr: |
@@ -136,7 +136,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Node {{ $labels.node }} of {{ $labels.job }} lacks {{ $value }} records"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornnodelags
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/replication.md#alphornnodelags
 
       - alert: AlphornStandbyLags
         expr: max by (job, site) (alphorn_cluster_site_lag_records) > 1000
@@ -144,7 +144,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The standby site {{ $labels.site }} lacks {{ $value }} records"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornstandbylags
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/replication.md#alphornstandbylags
 
       - alert: AlphornLogNotTrimmed
         expr: max by (job) (alphorn_cluster_trim_overdue_seconds) > 86400
@@ -152,7 +152,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Deleted content remains on the log servers of {{ $labels.job }}"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornlognottrimmed
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/replication.md#alphornlognottrimmed
 
       - alert: AlphornStorageFull
         expr: |
@@ -162,7 +162,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The {{ $labels.storage }} storage of {{ $labels.instance }} is full"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornstoragefull
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/disk-is-full.md#alphornstoragefull
 
       - alert: AlphornStorageLow
         expr: |
@@ -173,14 +173,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The {{ $labels.storage }} storage of {{ $labels.instance }} is full soon"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornstoragelow
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/disk-is-full.md#alphornstoragelow
 
       - alert: AlphornRestartsRepeatedly
         expr: changes(process_start_time_seconds{job=~"alphorn.*"}[30m]) >= 3
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has restarted {{ $value }} times in half an hour"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornrestartsrepeatedly
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/server-is-down.md#alphornrestartsrepeatedly
 
       - alert: AlphornRequestsFail
         expr: |
@@ -190,7 +190,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} fails more than 1 % of its requests"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornrequestsfail
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/server-errors.md#alphornrequestsfail
 
       - alert: AlphornDefect
         expr: |
@@ -200,7 +200,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has contained a defect or an attack"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphorndefect
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/server-errors.md#alphorndefect
 
       - alert: AlphornMemoryHigh
         expr: process_resident_memory_bytes > 0.8 * alphorn_machine_memory_bytes
@@ -208,7 +208,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} uses more than 80 % of its memory"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornmemoryhigh
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/server-is-slow.md#alphornmemoryhigh
 
       - alert: AlphornProcessorHigh
         expr: rate(process_cpu_seconds_total[5m]) > 0.8 * alphorn_machine_processors
@@ -216,7 +216,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} uses more than 80 % of its processors"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornprocessorhigh
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/server-is-slow.md#alphornprocessorhigh
 
       - alert: AlphornConnectionsHigh
         expr: alphorn_http_connections > 0.8 * alphorn_http_max_connections
@@ -224,7 +224,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is near its limit of connections"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornconnectionshigh
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/server-is-slow.md#alphornconnectionshigh
 
       - alert: AlphornCertificateExpires
         expr: |
@@ -234,7 +234,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphorncertificateexpires
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/nobody-can-sign-in.md#alphorncertificateexpires
 
       - alert: AlphornBackupMissing
         expr: |
@@ -244,7 +244,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.job }} has had no backup for two days"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornbackupmissing
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/backups-fail.md#alphornbackupmissing
 
       - alert: AlphornBackupLags
         expr: min by (job) (alphorn_backup_lag_seconds and alphorn_backup_enabled == 1) > 300
@@ -252,7 +252,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The continuous backup of {{ $labels.job }} is {{ $value | humanizeDuration }} behind"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornbackuplags
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/backups-fail.md#alphornbackuplags
 
       - alert: AlphornRehearsalMissing
         expr: |
@@ -262,7 +262,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "No backup of {{ $labels.job }} was restored for two days"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornrehearsalmissing
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/backups-fail.md#alphornrehearsalmissing
 
       - alert: AlphornBackupNotLocked
         expr: max by (job) (alphorn_backup_lock_expected) > max by (job) (alphorn_backup_lock_verified)
@@ -270,7 +270,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.job }} could delete its own backups"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornbackupnotlocked
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/backups-fail.md#alphornbackupnotlocked
 
       - alert: AlphornJournalAtRisk
         expr: max by (job) (alphorn_room_journal_stalled + alphorn_room_journal_lock_broken) > 0
@@ -278,7 +278,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The journal of {{ $labels.job }} has stalled, or can be deleted"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornjournalatrisk
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/archive.md#alphornjournalatrisk
 
       - alert: AlphornArchiverSilent
         expr: max by (job) (alphorn_archive_archiver_silent) == 1
@@ -286,7 +286,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "No archiver fetches the room keys of {{ $labels.job }}"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornarchiversilent
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/archive.md#alphornarchiversilent
 
       # Most gaps never close, so only recent ones count.
       - alert: AlphornArchiveHasGaps
@@ -295,7 +295,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The archive of {{ $labels.job }} lacks the keys of recent messages"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornarchivehasgaps
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/archive.md#alphornarchivehasgaps
 
       - alert: AlphornAlertsNotOnLog
         expr: alphorn_alert_journal_entries > 0
@@ -303,7 +303,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has alerts that are only on its own disk"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornalertsnotonlog
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/messages-wait.md#alphornalertsnotonlog
 
       - alert: AlphornDirectoryFails
         expr: max by (job) (alphorn_directory_failing) == 1
@@ -311,7 +311,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.job }} cannot read the directory"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphorndirectoryfails
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/connected-systems.md#alphorndirectoryfails
 
       - alert: AlphornDirectoryWaits
         expr: max by (job) (alphorn_directory_stopped) == 1
@@ -319,7 +319,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.job }} waits for a confirmation before it locks many people"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphorndirectorywaits
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/connected-systems.md#alphorndirectorywaits
 
       - alert: AlphornSiteUnreachable
         expr: max by (job, site) (alphorn_federation_site_up) == 0
@@ -327,7 +327,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.job }} is cut off from {{ $labels.site }}"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornsiteunreachable
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/connected-systems.md#alphornsiteunreachable
 
       - alert: AlphornSiteClockDiffers
         expr: max by (job, site) (abs(alphorn_federation_clock_skew_seconds)) > 30
@@ -335,7 +335,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The clock of {{ $labels.site }} differs by {{ $value | humanizeDuration }}"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornsiteclockdiffers
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/clock-is-wrong.md#alphornsiteclockdiffers
 
       - alert: AlphornBridgeFails
         expr: sum by (job) (increase(alphorn_appservice_failures_total[15m])) > 0
@@ -343,7 +343,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "A bridge of {{ $labels.job }} does not accept its messages"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornbridgefails
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/connected-systems.md#alphornbridgefails
 
       - alert: AlphornMuted
         expr: max by (job) (alphorn_muted) == 1
@@ -351,7 +351,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.job }} notifies nobody since its restore"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornmuted
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/phones-are-silent.md#alphornmuted
 
       - alert: AlphornUpgradeOverdue
         expr: alphorn_upgrade_restart_overdue == 1
@@ -359,4 +359,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} still runs the old version"
-          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornupgradeoverdue
+          runbook_url: file:///usr/share/doc/alphorn/operate/runbooks/server-errors.md#alphornupgradeoverdue

@@ -263,8 +263,10 @@ async fn a_lost_damaged_or_wrong_key_raises_the_alarm_at_the_next_rehearsal() {
 
 #[tokio::test]
 async fn the_runbook_works_as_it_is_written() {
-    let runbook =
-        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/backups.md")).unwrap();
+    let pages = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/operate");
+    let read = |page: &str| std::fs::read_to_string(format!("{pages}/{page}")).unwrap();
+    let runbook = [read("backup-keys.md"), read("restore.md")].concat();
+
     let (folder, mut server) = (tempfile::tempdir().unwrap(), Server::builder().prepare().unwrap());
     let path = folder.path().to_str().unwrap();
     std::fs::create_dir(folder.path().join("target")).unwrap();

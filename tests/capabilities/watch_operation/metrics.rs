@@ -73,14 +73,19 @@ async fn every_metric_of_the_rules_and_the_dashboard_exists() {
 
 #[test]
 fn every_alert_has_a_runbook_and_a_test() {
-    let (rules, runbooks) = (read("packaging/monitoring/alerts.yml"), read("docs/runbooks.md"));
+    let rules = read("packaging/monitoring/alerts.yml");
+    let index = read("docs/operate/runbooks/index.md");
     let tests = read("tests/clients/monitoring/rules.yml");
     let alerts: Vec<_> =
         rules.split("- alert: ").skip(1).map(|rule| rule.split_once('\n').unwrap()).collect();
-    assert_eq!(alerts.len(), runbooks.matches("\n## Alphorn").count());
+    assert_eq!(alerts.len(), index.matches("\n- [Alphorn").count());
+
     for (name, rule) in alerts {
-        assert!(rule.contains(&format!("/runbooks.md#{}\n", name.to_lowercase())), "{name} has no link");
-        assert!(runbooks.contains(&format!("\n## {name}\n")), "{name} has no runbook");
+        let (_, link) = rule.split_once("file:///usr/share/doc/alphorn/").expect(name);
+        let (page, _) = link.split_once(&format!("#{}\n", name.to_lowercase())).expect(name);
+        let runbook = read(&format!("docs/{page}"));
+
+        assert!(runbook.contains(&format!("\n## {name}\n")), "{name} has no runbook");
         assert!(tests.contains(&format!("alertname=\"{name}\"")), "{name} has no test");
     }
 }

@@ -20,7 +20,8 @@ def follow_runbook(machine):
     machine.run("install --directory --owner alphorn /mnt/alphorn-backup && systemctl restart alphorn")
     add = lambda name: machine.run(f"echo anna-in-the-alps | alphorn user add {name} --password-stdin")
     time = ""
-    for block in re.findall(r"```sh\n(.*?)```", (ROOT / "docs/backups.md").read_text(), re.DOTALL):
+    runbook = "".join((ROOT / "docs/operate" / page).read_text() for page in ("backup-keys.md", "restore.md"))
+    for block in re.findall(r"```sh\n(.*?)```", runbook, re.DOTALL):
         if "alphorn restore" in block:
             machine.run("cp ~/backup-keys/rehearsal.key /etc/alphorn && cp alphorn-rehearsal.timer /lib/systemd/system")
             machine.run("systemctl enable --now alphorn-rehearsal.timer && systemctl start alphorn-rehearsal")

@@ -121,7 +121,7 @@ def other_programs(folder):
     (folder / "snapshot.db").write_bytes(b"".join(below("parts")))
     assert read_log(folder / "snapshot.db")[-1][1] == json.loads(below("snapshots")[0])["digest"]
     segment = next(name for name, content in contents.items() if b"a planted word in a message" in content)
-    manual = (Path(__file__).parents[3] / "docs/backups.md").read_text()
+    manual = (Path(__file__).parents[3] / "docs/reference/backup-format.md").read_text()
     command = re.search(r"^age --decrypt.*", manual, re.MULTILINE)[0].replace("segments/DAY/NAME.age", str(target / segment))
     assert b"a planted word in a message" in tool("sh", "-c", command, cwd=Path(key).parent)
     passed(f"age decrypts all {len(contents)} objects with both keys, OpenSSL verifies them, and SQLite opens the snapshot")

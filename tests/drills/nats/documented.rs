@@ -1,11 +1,11 @@
-//! The NATS configuration in docs/nats.md is valid.
+//! The NATS configuration in docs/install/own-nats.md is valid.
 
 use std::path::Path;
 use std::process::Command;
 
 use alphorn_tests::nats::Cluster;
 
-const DOCUMENT: &str = include_str!("../../../docs/nats.md");
+const DOCUMENT: &str = include_str!("../../../docs/install/own-nats.md");
 
 /// Returns the documented content of a file.
 fn documented_file(name: &str) -> &'static str {
