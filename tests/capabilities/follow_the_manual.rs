@@ -1,17 +1,45 @@
 //! The commands that the manual names exist, and those in blocks that are marked `sh` work.
 
+mod command_reference;
+
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use alphorn_tests::Server;
 use alphorn_tests::process::Process;
+use futures_util::{StreamExt as _, stream};
 
 use crate::upgrade_server::released_interfaces::{commands_below, has_command};
 
 /// Texts that are signed, and only look like commands.
 const NO_COMMANDS: [&str; 1] = ["review excerpt"];
+
+const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
+
+/// The folders of `docs/` that are not part of the manual.
+const FOR_CONTRIBUTORS: [&str; 2] = ["contributors", "decisions"];
+
+/// Their blocks stop and restore the server, and `back_up_continuously` runs them.
+const FOLLOWED_ELSEWHERE: [&str; 2] = ["operate/backup-keys.md", "operate/restore.md"];
+
+/// Each page has a server of its own.
+const CONCURRENT_PAGES: usize = 3;
+
+/// Returns the pages of the manual in a folder and its subfolders.
+fn pages_below(folder: &Path) -> Vec<PathBuf> {
+    let mut pages = Vec::new();
+    for path in std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()) {
+        if path.extension().is_some_and(|extension| extension == "md") {
+            pages.push(path);
+        } else if path.is_dir() && !FOR_CONTRIBUTORS.iter().any(|name| path.ends_with(name)) {
+            pages.extend(pages_below(&path));
+        }
+    }
+    pages.sort();
+    pages
+}
 
 /// Returns what follows the program's name in code spans and in the lines of code blocks.
 fn invocations(page: &str) -> Vec<String> {
@@ -19,6 +47,8 @@ fn invocations(page: &str) -> Vec<String> {
     for (index, part) in page.replace("\\\n", " ").split("```").enumerate() {
         let pieces: Vec<_> = match index % 2 {
             0 => part.split('`').skip(1).step_by(2).collect(),
+            // These blocks show output.
+            _ if part.starts_with("text\n") => Vec::new(),
             _ => part.lines().collect(),
         };
         for piece in pieces {
@@ -55,12 +85,12 @@ fn unlisted(invocation: &str, listed: &BTreeSet<String>) -> Vec<String> {
 
 #[test]
 fn the_manual_names_only_commands_and_flags_that_exist() {
-    let (root, listed) = (Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/..")), commands_below(""));
-    let pages = std::fs::read_dir(root.join("docs")).unwrap().map(|entry| entry.unwrap().path());
-    let pages =
-        pages.chain([root.join("README.md")]).filter(|path| path.extension().is_some_and(|it| it == "md"));
+    let root = Path::new(ROOT);
+    let pages = pages_below(&root.join("docs")).into_iter().chain([root.join("README.md")]);
     let all: Vec<_> = pages.flat_map(|page| invocations(&std::fs::read_to_string(page).unwrap())).collect();
     assert!(all.len() > 200, "{}", all.len());
+
+    let listed = commands_below("");
     let unknown: BTreeSet<_> = all
         .iter()
         .filter(|words| !NO_COMMANDS.contains(&words.as_str()))
@@ -76,12 +106,15 @@ async fn follow(page: &Path) -> usize {
     if blocks.is_empty() {
         return 0;
     }
-    let (home, unused) = (tempfile::tempdir().unwrap(), Server::builder().standalone().prepare().unwrap());
+
+    let home = tempfile::tempdir().unwrap();
+    let unused = Server::builder().standalone().prepare().unwrap();
     let settings = format!(
         "listeners = [{{ address = '{}', tls = false }}]\ncalls.listen = '127.0.0.1:0'\npasswords = {{ memory_kib = 64, iterations = 1 }}",
         unused.address()
     );
     std::fs::write(home.path().join("test.toml"), settings).unwrap();
+
     let shell = |script: &str| {
         let mut command = Command::new("sh");
         command.args(["-ec", script]).current_dir(home.path()).stdin(Stdio::null()).env_clear();
@@ -90,12 +123,13 @@ async fn follow(page: &Path) -> usize {
         command.env("ALPHORN_DATA_DIR", home.path().join("data"));
         command
     };
-    let run = |script: &str| {
-        let output = shell(script).output().unwrap();
+    let run = async |script: &str| {
+        let output = tokio::process::Command::from(shell(script)).kill_on_drop(true).output().await.unwrap();
         let errors = String::from_utf8_lossy(&output.stderr);
         assert!(output.status.success(), "{}:\n{script}\n{errors}", page.display());
     };
-    run("alphorn setup --server-name example.org --admin anna --generate");
+
+    run("alphorn setup --server-name example.org --admin anna --generate").await;
     let _server =
         Process::spawn(shell("exec alphorn serve").stdout(Stdio::null()).stderr(Stdio::null())).unwrap();
     let end = Instant::now() + Duration::from_secs(60);
@@ -103,20 +137,20 @@ async fn follow(page: &Path) -> usize {
         assert!(Instant::now() < end, "the server does not start");
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
-    run("for name in ben carla dario; do alphorn user add $name --generate; done");
-    blocks.iter().for_each(|block| run(block));
+
+    run("for name in ben carla dario; do alphorn user add $name --generate; done").await;
+    for block in &blocks {
+        run(block).await;
+    }
     blocks.len()
 }
 
-/// Other tests run the blocks of backups.md, which stop and restore the server.
 #[tokio::test]
 async fn the_commands_of_the_manual_work_in_their_order() {
-    let pages = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs")).unwrap();
-    let mut blocks = 0;
-    for page in pages.map(|entry| entry.unwrap().path()) {
-        if page.extension().is_some_and(|ending| ending == "md") && !page.ends_with("backups.md") {
-            blocks += follow(&page).await;
-        }
-    }
-    assert!(blocks > 20, "{blocks}");
+    let mut pages = pages_below(&Path::new(ROOT).join("docs"));
+    pages.retain(|page| !FOLLOWED_ELSEWHERE.iter().any(|name| page.ends_with(name)));
+
+    let followed = stream::iter(&pages).map(|page| follow(page)).buffer_unordered(CONCURRENT_PAGES);
+    let blocks: usize = followed.collect::<Vec<_>>().await.iter().sum();
+    assert!(blocks > 50, "{blocks}");
 }
