@@ -70,7 +70,9 @@ fn run() -> Result<ExitCode, Error> {
             }
             "--config" => file = Some(arguments.next().ok_or(USAGE)?),
             "--help" | "-h" | "--version" => {
-                println!("alphorn-desktop {}\n\n{USAGE}", env!("CARGO_PKG_VERSION"));
+                // `cargo xtask release` looks for this line in a Windows program, which it cannot run.
+                println!(concat!("alphorn-desktop ", env!("CARGO_PKG_VERSION")));
+                println!("\n{USAGE}");
                 return Ok(ExitCode::SUCCESS);
             }
             _ => return Err(USAGE.into()),
