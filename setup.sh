@@ -32,7 +32,7 @@ if [ "${for_tests:-}" = true ]; then
   # Drills change the clock of a node.
   compgen -G '/usr/lib/*/faketime/libfaketime.so.1' >/dev/null || [ -e /usr/lib/faketime/libfaketime.so.1 ] ||
     [ -e "${ALPHORN_FAKETIME:-}" ] || packages+=(libfaketime)
-  if [[ " $* " =~ \ --(full|all)\  ]]; then
+  if [[ " $* " =~ \ --(full|all|suites)\  ]]; then
     # Real phones, and what the desktop program is built with.
     need sipp || packages+=(sip-tester)
     need baresip || packages+=(baresip-core)
@@ -40,7 +40,7 @@ if [ "${for_tests:-}" = true ]; then
     pkg-config --exists gtk4 2>/dev/null || packages+=(libgtk-4-dev pkg-config)
   fi
   # The outage drill of the fuller tiers runs as root, with a name server and a directory.
-  if [[ " $* " =~ \ --(full|all)\  ]] && [ "$(id -u)" -eq 0 ]; then
+  if [[ " $* " =~ \ --(full|all|suites)\  ]] && [ "$(id -u)" -eq 0 ]; then
     [ -e /usr/sbin/dnsmasq ] || packages+=(dnsmasq-base)
     if [ ! -e /usr/sbin/slapd ]; then
       # Without a configuration, the package starts no service.

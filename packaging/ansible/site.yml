@@ -1,4 +1,4 @@
-# Installs, configures and upgrades Alphorn, on one machine after the other. See docs/installation.md.
+# Installs, configures and upgrades Alphorn, on one machine after the other. See docs/install/ansible.md.
 - name: Alphorn
   hosts: alphorn
   become: true

@@ -106,6 +106,11 @@ impl Checkout {
         Ok(files)
     }
 
+    /// Returns the content of a file that must be text.
+    pub(crate) fn read(&self, file: &str) -> Result<String> {
+        self.text(file.as_ref())?.with_context(|| format!("{file} is not text"))
+    }
+
     /// Returns the text of a file, or `None` if it is not text.
     pub(crate) fn text(&self, file: &Path) -> Result<Option<String>> {
         let bytes =

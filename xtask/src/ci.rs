@@ -13,13 +13,14 @@ use anyhow::{Result, bail};
 use crate::checkout::Checkout;
 use crate::ci::output::Findings;
 use crate::ci::steps::{Step, Work};
-use crate::ci::suites::Progress;
+use crate::ci::suites::{Progress, Share};
+use crate::dependencies;
 use crate::nats;
 use crate::processes::{Exit, run_watched};
 use crate::tidy;
 
 const USAGE: &str = "\
-usage: ./test [--full | --changed | --all] [--quick] [--only STEP] [--list]
+usage: ./test [--full | --changed | --all | --suites I/N] [--quick] [--only STEP] [--list]
 
 Runs the unit tests, the capabilities and ten browser journeys.
 
@@ -27,6 +28,7 @@ Runs the unit tests, the capabilities and ten browser journeys.
   --changed     run those steps of --full that the changes since the upstream branch can affect
   --all         also run the suites with other programs, for several hours. Steps that have passed with the
                 same files are not repeated, and suites whose programs are missing are skipped
+  --suites I/N  run share I of N of the suites that --all adds, so that N machines can divide them
   --quick       skip the steps that build and run a whole server
   --only STEP   run only this step, of any tier; can be repeated
   --list        print the steps and what they run
@@ -45,6 +47,7 @@ enum Scope {
     Usual,
     Full,
     All,
+    Suites(Share),
 }
 
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -65,6 +68,9 @@ impl Options {
                 "--changed" => options.scope = Scope::Changed,
                 "--full" => options.scope = Scope::Full,
                 "--all" => options.scope = Scope::All,
+                "--suites" => {
+                    options.scope = Scope::Suites(Share::parse(args.next().map_or("", String::as_str))?);
+                }
                 "--quick" => options.quick = true,
                 "--list" => options.list = true,
                 "--only" => match args.next() {
@@ -126,13 +132,14 @@ pub(crate) fn run(checkout: &Checkout, args: &[String]) -> Result<bool> {
     let steps = options.select(match options.scope {
         Scope::Changed => changes::select(steps::full(), &changes::changed_files(checkout)?),
         _ if !options.only.is_empty() => steps::every().into_iter().chain(suites::all()).collect(),
+        Scope::Suites(share) => share.steps(),
         Scope::Usual => steps::usual(),
         Scope::Full => steps::full(),
         Scope::All => steps::full().into_iter().chain(suites::all()).collect(),
     })?;
     if options.list {
         for step in &steps {
-            println!("{:14} {}", step.name, step.describe());
+            println!("{:20} {}", step.name, step.describe());
         }
         return Ok(true);
     }
@@ -194,6 +201,9 @@ fn judge(checkout: &Checkout, step: &Step, progress: Option<&Progress>) -> Resul
 fn run_step(checkout: &Checkout, step: &Step, findings: &mut Findings) -> Result<Option<String>> {
     let mut command = match &step.work {
         Work::Tidy => return Ok((!tidy::run(checkout)?).then(|| "there are findings".to_owned())),
+        Work::Licences => {
+            return Ok((!dependencies::check_licences(checkout)).then(|| "cargo-deny failed".to_owned()));
+        }
         Work::Nats => return Ok((!nats::run(&[])?).then(|| "there is no NATS server".to_owned())),
         Work::Cargo(args) => {
             let mut command = checkout.cargo();
@@ -252,7 +262,7 @@ fn print_summary(outcomes: &[Outcome], total: Duration) {
     }
     println!("\n=== summary");
     for Outcome { step, duration, verdict, findings } in outcomes {
-        println!("{step:14} {:7.1} s  {verdict}", duration.as_secs_f64());
+        println!("{step:20} {:7.1} s  {verdict}", duration.as_secs_f64());
         findings.skipped.iter().for_each(|test| println!("  skipped {test}"));
         findings.unfinished.iter().for_each(|test| println!("  never ended: {test}"));
     }

@@ -1,9 +1,9 @@
 //! The project's development tasks. `cargo xtask help` lists them.
 
-mod advisories;
 mod checkout;
 mod ci;
 mod cluster;
+mod dependencies;
 mod dev;
 mod nats;
 mod package;
@@ -29,8 +29,10 @@ usage: cargo xtask TASK
   profile           show where the processor time of a message goes (see `cargo xtask profile --help`)
   nats              find or download the NATS server for tests, and print its path
   package           create and test a Debian package, a container image and an archive (see `cargo xtask package --help`)
+  release           create all packages of a release, with signed checksums (see `cargo xtask release --help`)
   ci [OPTIONS]      run the tests, like ./test (see `cargo xtask ci --help`)
   tidy              check what the compiler cannot: layers, import circles, names, documentation
+  licences          check the licences and sources of crates against deny.toml
   advisories        look for known vulnerabilities in dependencies (needs internet access)
 ";
 
@@ -63,7 +65,9 @@ fn run(args: &[String]) -> Result<bool> {
         "nats" => nats::run(rest),
         "ci" => ci::run(&checkout, rest),
         "package" => package::run(&checkout, rest),
-        "advisories" => advisories::run(&checkout, rest),
+        "release" => package::distribution::run(&checkout, rest),
+        "licences" => Ok(dependencies::check_licences(&checkout)),
+        "advisories" => dependencies::advisories(&checkout, rest),
         "tidy" => tidy::run(&checkout),
         "help" | "--help" | "-h" => {
             print!("{USAGE}");

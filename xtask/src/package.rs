@@ -1,41 +1,46 @@
 //! `cargo xtask package`: a Debian package, a container image and an archive, with checksums and a bill of materials.
-//! `cargo xtask package test` installs, uses, upgrades and removes them on a bare Debian 12 system.
+//! `cargo xtask package test` installs, uses, upgrades and removes them on a bare Debian 12 system. [`distribution`] makes a release of them.
 
 mod archive;
 mod build;
 mod components;
 mod contents;
 mod debian;
+mod desktop;
+pub(crate) mod distribution;
 mod image;
 mod installation;
 mod materials;
 mod nats_server;
 mod release;
-mod speech;
+mod server;
+mod system_files;
 mod tree;
 
 use std::fmt::Write as _;
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf, absolute};
 
-use anyhow::{Result, bail};
+use anyhow::{Context as _, Result, bail};
 use sha2::{Digest as _, Sha256};
 
-use self::build::Profile;
-use self::contents::Contents;
-use self::nats_server::NatsServer;
+use self::build::Origin;
 use self::release::Release;
+use self::server::Server;
 use crate::checkout::Checkout;
 
 const USAGE: &str = "\
-usage: cargo xtask package [--debug]
-       cargo xtask package test [--upgrade-from FILE]
+usage: cargo xtask package [--debug | --program FILE]
+       cargo xtask package test [--folder FOLDER] [--upgrade-from FILE] [--only TEXT]
 
 Creates a Debian package, a container image, an archive for other Linux distributions, and a bill of materials in the
 folder `packages` of the target folder. `test` installs, uses, upgrades and removes them on a bare Debian 12 system in a
 folder; it needs root, mmdebstrap and Chromium.
 
   --debug              package a debug build, which is quicker, for work on the packages
+  --program FILE       package this server without compiling or compressing anything, as a rehearsal
+  --folder FOLDER      test the packages in this folder, such as that of `cargo xtask release`
+  --only TEXT          run only the tests whose names contain the text, such as `demo` or `upgrade`
   --upgrade-from FILE  Debian package from which the test upgrades; by default, the new one with an older version number
 ";
 
@@ -46,6 +51,15 @@ const SUMS: &str = "SHA256SUMS";
 struct File {
     name: String,
     content: Vec<u8>,
+}
+
+impl File {
+    /// Returns its path.
+    fn write(&self, folder: &Path) -> Result<PathBuf> {
+        let path = folder.join(&self.name);
+        fs::write(&path, &self.content).with_context(|| format!("cannot write {}", path.display()))?;
+        Ok(path)
+    }
 }
 
 /// The names that packages use for a processor architecture.
@@ -69,40 +83,50 @@ impl Architecture {
 pub(crate) fn run(checkout: &Checkout, args: &[String]) -> Result<bool> {
     let folder = checkout.target_folder()?.join("packages");
     match args.iter().map(String::as_str).collect::<Vec<_>>()[..] {
-        [] => create(checkout, Profile::Release, &folder)?,
-        ["--debug"] => create(checkout, Profile::Debug, &folder)?,
-        ["test"] => installation::test(checkout, &folder, None)?,
-        ["test", "--upgrade-from", file] => installation::test(checkout, &folder, Some(file.as_ref()))?,
+        [] => create(checkout, Origin::ReleaseBuild, &folder)?,
+        ["--debug"] => create(checkout, Origin::DebugBuild, &folder)?,
+        ["--program", file] => create(checkout, Origin::Built(&absolute(file)?), &folder)?,
         ["--help" | "-h"] | ["test", "--help" | "-h"] => print!("{USAGE}"),
+        ["test", ref options @ ..] => {
+            installation::test(checkout, &installation::Options::parse(options, &folder)?)?;
+        }
         _ => bail!("unknown options: {}\n\n{USAGE}", args.join(" ")),
     }
     Ok(true)
 }
 
-fn create(checkout: &Checkout, profile: Profile, folder: &PathBuf) -> Result<()> {
-    let release = Release::of(checkout)?;
-    let programs = build::build(checkout, profile)?;
-    println!("package: collecting licences");
-    let mut components = components::collect(checkout)?;
-    let log_server = NatsServer::obtain()?;
-    components.push(log_server.component());
-    let contents = Contents::collect(checkout, programs, log_server, materials::notices(&components)?)?;
-    println!("package: writing to {}", folder.display());
-    let files = [
-        debian::package(&contents, &release)?,
-        image::image(&contents, &release)?,
-        archive::archive(&contents, &release)?,
-        materials::bill(&components, &release)?,
-    ];
+fn create(checkout: &Checkout, origin: Origin<'_>, folder: &Path) -> Result<()> {
+    let release = Release::of(checkout, matches!(origin, Origin::Built(_)))?;
+    if let Origin::Built(program) = origin {
+        build::check_program(program, &release.number)?;
+    }
+    if !checkout.git(&["status", "--porcelain"])?.is_empty() {
+        eprintln!("warning: the packages contain changes that are not committed");
+    }
+
+    let server = Server::prepare(checkout, origin)?;
+    empty_folder(folder)?;
+    server.write(checkout, &release, folder)?;
+    write_checksums(folder)
+}
+
+fn empty_folder(folder: &Path) -> Result<()> {
     if folder.exists() {
         fs::remove_dir_all(folder)?;
     }
-    fs::create_dir_all(folder)?;
+    fs::create_dir_all(folder).with_context(|| format!("cannot create {}", folder.display()))
+}
+
+/// Writes the checksums of all files in the folder, and prints their sizes.
+fn write_checksums(folder: &Path) -> Result<()> {
+    let mut names = fs::read_dir(folder)?.map(|entry| Ok(entry?.file_name())).collect::<Result<Vec<_>>>()?;
+    names.sort();
+
     let mut sums = String::new();
-    for file in &files {
-        fs::write(folder.join(&file.name), &file.content)?;
-        writeln!(sums, "{}  {}", hex(&Sha256::digest(&file.content)), file.name)?;
-        println!("{:8.1} MB  {}", file.content.len() as f64 / 1e6, file.name);
+    for name in names {
+        let content = fs::read(folder.join(&name))?;
+        writeln!(sums, "{}  {}", hex(&Sha256::digest(&content)), name.display())?;
+        println!("{:8.1} MB  {}", content.len() as f64 / 1e6, name.display());
     }
     Ok(fs::write(folder.join(SUMS), sums)?)
 }

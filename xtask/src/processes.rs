@@ -5,7 +5,7 @@ use std::process::{Child, Command, ExitStatus};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 
 /// How a process ended.
 #[derive(Debug, PartialEq, Eq)]
@@ -17,6 +17,19 @@ pub(crate) enum Exit {
 
 /// While one of these runs, a command is not hanging, however slow the machine is.
 const COMPILERS: [&str; 4] = ["rustc", "clippy-driver", "rustdoc", "cc1"];
+
+/// Runs `command`, and returns what it prints. If it fails, the error contains its message.
+pub(crate) fn output_of(command: &mut Command) -> Result<String> {
+    let program = command.get_program().display().to_string();
+    let output = command.output().with_context(|| format!("cannot run {program}"))?;
+    ensure!(
+        output.status.success(),
+        "{program} failed ({}): {}",
+        output.status,
+        String::from_utf8_lossy(&output.stderr).trim()
+    );
+    String::from_utf8(output.stdout).with_context(|| format!("the output of {program} is not UTF-8"))
+}
 
 /// Runs `command`. Kills it with all its descendants if it has neither compiled nor made progress for `limit`.
 pub(crate) fn run_watched(

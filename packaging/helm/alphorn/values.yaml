@@ -5,7 +5,7 @@ publicBaseUrl: ""
 # The networks of the ingress controller. Without them, all people share the rate limits of one address.
 trustedProxies: []
 
-# Further settings in TOML: see docs/configuration.md. The chart's own settings override them.
+# Further settings in TOML: see docs/reference/configuration.md. The chart's own settings override them.
 config: ""
 # Further environment variables, for example with secrets: ALPHORN_EMAIL__PASSWORD.
 extraEnv: []

@@ -20,6 +20,8 @@ pub(super) struct Step {
 pub(super) enum Work {
     /// `cargo xtask tidy`, in this process.
     Tidy,
+    /// `cargo xtask licences`, in this process.
+    Licences,
     /// `cargo xtask nats`, in this process. Cluster tests need a NATS server, but do not download it.
     Nats,
     /// Cargo with these arguments.
@@ -42,6 +44,7 @@ impl Step {
     pub(super) fn describe(&self) -> String {
         match &self.work {
             Work::Tidy => "cargo xtask tidy".to_owned(),
+            Work::Licences => "cargo xtask licences".to_owned(),
             Work::Nats => "cargo xtask nats".to_owned(),
             Work::Cargo(args) if self.filters.is_empty() => format!("cargo {}", args.join(" ")),
             Work::Cargo(args) => format!("cargo {} -- {}", args.join(" "), self.filters.join(" ")),
@@ -98,6 +101,8 @@ pub(super) fn every() -> Vec<Step> {
         cargo("format", false, &["fmt", "--all", "--check"]),
         step("tidy", false, Work::Tidy),
         step("scripts", false, Work::Shell("xtask/check-scripts")),
+        Step { needs: "cargo-deny", ..step("licences", false, Work::Licences) },
+        step("switches", false, Work::Shell("tests/clients/switched-off/run --check")),
         step("nats", false, Work::Nats),
         step("web-unit", false, Work::Web("unit")),
         // This step must run before the program is built, because the program contains the web client.

@@ -3,11 +3,11 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Result, bail};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use sha2::{Digest as _, Sha256};
 
-use super::steps::{Step, Work};
+use super::steps::{self, Step, Work};
 use crate::checkout::Checkout;
 
 /// The name of a suite, its command, and what it needs: programs, or one of [`CONDITIONS`].
@@ -44,7 +44,7 @@ const SUITES: &[(&str, &str, &str)] = &[
     (
         "ringing",
         "tests/clients/ringing/run house",
-        "root baresip espeak-ng kamailio mmdebstrap openbox pulseaudio wine wixl xdotool Xvfb x86_64-w64-mingw32-gcc",
+        "root baresip espeak-ng kamailio mmdebstrap openbox pulseaudio wine wixl xdotool Xvfb windows-target x86_64-w64-mingw32-gcc",
     ),
     (
         "desktop-lifecycle",
@@ -80,14 +80,74 @@ const SUITES: &[(&str, &str, &str)] = &[
     ("cluster", "tests/clients/cluster/run", "root cgroups mmdebstrap ip"),
     ("upgrade", "tests/clients/upgrade/run", "root cgroups mmdebstrap ip"),
     ("self-drill", "tests/clients/self-drill/run", "root cgroups mmdebstrap ip"),
+    ("web-push", "npm --prefix web run --silent e2e:push", "root chromium firefox-esr"),
+    ("web-call-drill", "MEASURED=2 npm --prefix web run --silent e2e:call-drill", "chromium chrt"),
+    ("web-call-network", "npm --prefix web run --silent e2e:call-network", "root chromium ip tc nft"),
+    ("asterisk", "\"$CARGO_TARGET_DIR/debug/alert-drill\" asterisk", "root mmdebstrap espeak-ng"),
+    (
+        "alert-drills",
+        "for name in cluster election providers watcher; do \"$CARGO_TARGET_DIR/debug/alert-drill\" $name --people 200 || exit; done",
+        "",
+    ),
+    (
+        "fault-drills",
+        "drill=$CARGO_TARGET_DIR/debug/drill && names=$(\"$drill\" list) && \
+         for name in $names; do \"$drill\" $name --rounds 1 --from \"$ALPHORN_BIN\" || exit; done",
+        "root ip",
+    ),
+    ("push-drill", "ulimit -n \"$(ulimit -Hn)\" && \"$CARGO_TARGET_DIR/debug/push-drill\"", ""),
+    ("hostile-load", "\"$CARGO_TARGET_DIR/debug/hostile-load\" --minutes 5", ""),
+    ("hooks-cluster", "tests/clients/hooks/run --cluster", "venv prometheus-alertmanager"),
+    ("federation-drill", "tests/clients/federation/run drill --rounds 10", "root venv ip"),
+    ("federation-absence", "tests/clients/federation/run absence", "root venv ip"),
+    ("self-drill-sites", "tests/clients/self-drill/run sites", "root ip"),
+    ("monitoring-faults", "tests/clients/monitoring/run --faults", "root promtool prometheus ip"),
+    (
+        "monitoring-neglect",
+        "tests/clients/monitoring/run --neglect",
+        "root promtool prometheus ip faketime strace micromamba",
+    ),
+    ("monitoring-rules-off", "tests/clients/monitoring/run --switched-off", "promtool yaml"),
+    (
+        "ansible",
+        "\"$CARGO_TARGET_DIR/debug/xtask\" package --program \"$ALPHORN_BIN\" && \
+         tests/clients/deployment/run ansible \"$CARGO_TARGET_DIR\"/packages/alphorn_*.deb",
+        "root cgroups venv mmdebstrap ip espeak-ng",
+    ),
+    (
+        "kubernetes",
+        "tests/clients/deployment/run kubernetes",
+        "root cgroups-1 busybox containerd coredns etcd helm iptables kube-apiserver kubectl kubelet runc",
+    ),
+    (
+        "installation",
+        "xtask=$CARGO_TARGET_DIR/debug/xtask && \"$xtask\" package --program \"$ALPHORN_BIN\" && \"$xtask\" package test",
+        "root cgroups mmdebstrap ip chromium espeak-ng",
+    ),
+    ("release", "xtask/rehearse-release", "cargo-deny ssh-keygen espeak-ng"),
+    (
+        "desktop-windows",
+        "tests/clients/ringing/windows-cargo check --locked",
+        "windows-target x86_64-w64-mingw32-gcc",
+    ),
+    ("workflows", "xtask/tool actionlint", "actionlint"),
     ("switched-off", "env -u ALPHORN_BIN tests/clients/switched-off/run", ""),
 ];
 
 /// Needs that are no programs: their word, how they are shown, and a command that tests them.
-const CONDITIONS: [(&str, &str, &str); 3] = [
+const CONDITIONS: &[(&str, &str, &str)] = &[
     ("root", "root", "[ \"$(id -u)\" = 0 ]"),
     ("venv", "python3-venv", "python3 -c 'import ensurepip'"),
     ("cgroups", "cgroups of version 2", "grep -q cgroup2 /proc/mounts"),
+    ("cgroups-1", "cgroups of version 1", "grep -q ' cgroup ' /proc/mounts"),
+    ("yaml", "python3-yaml", "python3 -c 'import yaml'"),
+    ("cargo-deny", "cargo-deny or micromamba", "command -v cargo-deny || command -v micromamba"),
+    ("actionlint", "actionlint or micromamba", "command -v actionlint || command -v micromamba"),
+    (
+        "windows-target",
+        "Rust's target x86_64-pc-windows-msvc",
+        "[ -d \"${WINDOWS_SYSROOT:-$(rustc --print sysroot)}/lib/rustlib/x86_64-pc-windows-msvc\" ]",
+    ),
 ];
 
 pub(super) fn all() -> impl Iterator<Item = Step> {
@@ -95,6 +155,29 @@ pub(super) fn all() -> impl Iterator<Item = Step> {
         needs,
         ..Step::new(name, true, Duration::from_secs(2 * 3_600), Work::Shell(command))
     })
+}
+
+/// The suites of one of several machines.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Share {
+    /// From 1 to `count`.
+    number: usize,
+    count: usize,
+}
+
+impl Share {
+    pub(super) fn parse(text: &str) -> Result<Self> {
+        match text.split_once('/').map(|(number, count)| (number.parse(), count.parse())) {
+            Some((Ok(number), Ok(count))) if (1..=count).contains(&number) => Ok(Self { number, count }),
+            _ => bail!("expected a share such as 2/8 after --suites, found `{text}`"),
+        }
+    }
+
+    /// The suites, after the steps that provide their programs.
+    pub(super) fn steps(self) -> Vec<Step> {
+        let preparation = steps::every().into_iter().filter(|step| ["nats", "programs"].contains(&step.name));
+        preparation.chain(all().skip(self.number - 1).step_by(self.count)).collect()
+    }
 }
 
 /// Returns what a step needs and this machine lacks.
@@ -147,6 +230,31 @@ mod tests {
                 let path = file.to_string_lossy();
                 assert!(SUITES.iter().any(|(_, command, _)| command.contains(&*path)), "{path}");
             }
+        }
+    }
+
+    #[test]
+    fn every_browser_suite_is_listed() {
+        let manifest = Checkout::find().unwrap().read("web/package.json").unwrap();
+        let manifest: serde_json::Value = serde_json::from_str(&manifest).unwrap();
+        for script in manifest["scripts"].as_object().unwrap().keys().filter(|name| name.starts_with("e2e:"))
+        {
+            assert!(
+                SUITES.iter().any(|(_, command, _)| command.split(' ').any(|word| word == script)),
+                "{script}"
+            );
+        }
+    }
+
+    #[test]
+    fn the_shares_contain_each_suite_once() {
+        let steps: Vec<_> =
+            ["1/3", "2/3", "3/3"].iter().flat_map(|share| Share::parse(share).unwrap().steps()).collect();
+        for (name, ..) in SUITES {
+            assert_eq!(steps.iter().filter(|step| step.name == *name).count(), 1, "{name}");
+        }
+        for invalid in ["", "3", "0/3", "4/3", "1/0"] {
+            assert!(Share::parse(invalid).is_err(), "{invalid}");
         }
     }
 

@@ -23,10 +23,11 @@ pub(super) fn archive(contents: &Contents<'_>, release: &Release) -> Result<File
         tree.add(&format!("share/man/man1/{page}"), content.as_slice());
     }
     let documents = "share/doc/alphorn";
+    contents.add_documents(&mut tree, documents)?;
     tree.add(&format!("{documents}/alphorn.toml"), contents.source("alphorn.toml")?);
     tree.add(&format!("{documents}/LICENSE"), contents.document("LICENSE")?);
     tree.add(&format!("{documents}/CHANGELOG.md"), contents.document("CHANGELOG.md")?);
     tree.add(&format!("{documents}/notices"), contents.notices.as_str());
-    let content = gzip(&tree.tar(&format!("{folder}/"), release.time)?)?;
+    let content = gzip(&tree.tar(&format!("{folder}/"), release.time)?, release.compression)?;
     Ok(File { name: format!("{folder}-linux-{}.tar.gz", Architecture::current()?.linux), content })
 }

@@ -11,6 +11,7 @@ use std::process::Command;
 use anyhow::{Context as _, Result, bail, ensure};
 
 use crate::checkout::Checkout;
+use crate::processes::output_of;
 
 const NO_MODULES: &str = include_str!("no_modules.c");
 
@@ -24,47 +25,82 @@ pub(super) struct Programs {
     pub(super) path: PathBuf,
 }
 
-/// How the programs are compiled.
+/// Where the programs come from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Profile {
+pub(super) enum Origin<'a> {
     /// Optimised, and independent of the folders in which they are built.
-    Release,
+    ReleaseBuild,
     /// Quick, for work on the packages themselves.
-    Debug,
+    DebugBuild,
+    /// An existing program takes the place of both, although it may need libraries.
+    Built(&'a Path),
 }
 
-pub(super) fn build(checkout: &Checkout, profile: Profile) -> Result<Programs> {
-    run(&mut checkout.command("web/build.sh"))?;
-    // Their licences are packaged.
-    run(checkout.command("web/build.sh").arg("--packages"))?;
+/// Fails unless the file is the server of this version.
+pub(super) fn check_program(program: &Path, version: &str) -> Result<()> {
+    let line = output_of(Command::new(program).arg("--version"))?;
+    ensure!(
+        line.split_whitespace().take(2).eq(["alphorn", version]),
+        "expected alphorn {version} in {}, found {}",
+        program.display(),
+        line.lines().next().unwrap_or_default()
+    );
+    Ok(())
+}
+
+pub(super) fn server(checkout: &Checkout, origin: Origin<'_>) -> Result<Programs> {
     let target = checkout.target_folder()?;
     let scratch = target.join("package-build");
     fs::create_dir_all(&scratch)?;
-    let remapped =
-        if profile == Profile::Release { remapped_folders(checkout, &target)? } else { Vec::new() };
-    let built = target.join(if profile == Profile::Release { "release/alphorn" } else { "debug/alphorn" });
+    let path = scratch.join("alphorn");
+
+    if let Origin::Built(program) = origin {
+        run(Command::new("strip").arg("-o").args([&path, program]))?;
+        let dynamic = fs::read(&path)?;
+        return Ok(Programs { standalone: dynamic.clone(), dynamic, path });
+    }
+
+    run(&mut checkout.command("web/build.sh"))?;
+    let built = target.join(if origin == Origin::ReleaseBuild { "release/alphorn" } else { "debug/alphorn" });
     let compile = |flags: &[String]| -> Result<Vec<u8>> {
         let mut command = checkout.cargo();
         command.args(["rustc", "--locked", "--package", "alphorn", "--bin", "alphorn"]);
-        if profile == Profile::Release {
-            let map = |option: &str, separator: &str| -> String {
-                let options = remapped.iter().map(|(from, to)| format!("{option}={from}={to}"));
-                options.collect::<Vec<_>>().join(separator)
-            };
-            command.arg("--release");
-            command.env("CARGO_ENCODED_RUSTFLAGS", map("--remap-path-prefix", "\u{1f}"));
-            command.env("CFLAGS", map("-ffile-prefix-map", " "));
+        if origin == Origin::ReleaseBuild {
+            hide_folders(command.arg("--release"), checkout, &target)?;
         }
         run(command.args(["--", "-C", "strip=symbols"]).args(flags))?;
         fs::read(&built).with_context(|| format!("cannot read {}", built.display()))
     };
+
     println!("package: building the program with its own C library");
     let standalone = compile(&standalone_flags(&scratch)?)?;
     println!("package: building the program for Debian's C library");
     let dynamic = compile(&[])?;
-    let path = scratch.join("alphorn");
     fs::copy(&built, &path)?;
     Ok(Programs { dynamic, standalone, path })
+}
+
+/// Builds the desktop program for Linux, and returns its path.
+pub(super) fn desktop(checkout: &Checkout) -> Result<PathBuf> {
+    println!("package: building the desktop program");
+    let workspace = Checkout::at(&checkout.root().join("desktop"));
+    let target = workspace.target_folder()?;
+
+    let mut command = workspace.command_for_builds("./build");
+    hide_folders(&mut command, &workspace, &target)?;
+    run(&mut command)?;
+    Ok(target.join("release/alphorn-desktop"))
+}
+
+/// Makes the compilers replace the folders of this machine.
+fn hide_folders(cargo: &mut Command, checkout: &Checkout, target: &Path) -> Result<()> {
+    let remapped = remapped_folders(checkout, target)?;
+    let options = |option: &str| -> Vec<String> {
+        remapped.iter().map(|(from, to)| format!("{option}={from}={to}")).collect()
+    };
+    cargo.env("CARGO_ENCODED_RUSTFLAGS", options("--remap-path-prefix").join("\u{1f}"));
+    cargo.env("CFLAGS", options("-ffile-prefix-map").join(" "));
+    Ok(())
 }
 
 /// Folders of this machine that would otherwise be found in the program, and what takes their place.

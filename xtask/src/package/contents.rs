@@ -21,20 +21,6 @@ const COMPLETIONS: [(&str, &str); 3] = [
     ("fish", "fish/vendor_completions.d/alphorn.fish"),
 ];
 
-/// Documents that the alert rules link to, directly or through the runbooks.
-const DOCUMENTS: [&str; 10] = [
-    "capacity.md",
-    "untested.md",
-    "runbooks.md",
-    "outage.md",
-    "monitoring.md",
-    "installation.md",
-    "cluster.md",
-    "nats.md",
-    "backups.md",
-    "upgrades.md",
-];
-
 /// The units of systemd.
 const UNITS: [&str; 6] = [
     "alphorn.service",
@@ -81,13 +67,12 @@ impl<'a> Contents<'a> {
 
     /// A file of the folder `packaging`.
     pub(super) fn source(&self, name: &str) -> Result<String> {
-        let path = Path::new(SOURCES).join(name);
-        self.checkout.text(&path)?.with_context(|| format!("{} is not text", path.display()))
+        self.checkout.read(&format!("{SOURCES}/{name}"))
     }
 
     /// A file at the root of the repository.
     pub(super) fn document(&self, name: &str) -> Result<String> {
-        self.checkout.text(Path::new(name))?.with_context(|| format!("{name} is not text"))
+        self.checkout.read(name)
     }
 
     /// Adds the units of systemd, for a program that is installed below `prefix`.
@@ -105,17 +90,23 @@ impl<'a> Contents<'a> {
         Ok(["bin/alphorn", "share/doc/alphorn"].into_iter().fold(self.source(name)?, moved))
     }
 
-    /// Adds the alert rules, the dashboard and the runbooks below a folder such as `usr/share`.
+    /// Adds the alert rules and the dashboard below a folder such as `usr/share`.
     pub(super) fn add_monitoring(&self, tree: &mut Tree, folder: &str, prefix: &str) -> Result<()> {
         for name in ["monitoring/alerts.yml", "monitoring/dashboard.json"] {
             tree.add(&format!("{folder}/alphorn/{name}"), self.source_for(name, prefix)?);
         }
-        for name in DOCUMENTS {
-            let text = self.checkout.text(&Path::new("docs").join(name))?;
-            tree.add(
-                &format!("{folder}/doc/alphorn/{name}"),
-                text.with_context(|| format!("{name} is not text"))?,
-            );
+        Ok(())
+    }
+
+    /// Adds the folder `docs` with its subfolders and pictures. The alert rules link to it, because it is readable while the server is down.
+    pub(super) fn add_documents(&self, tree: &mut Tree, folder: &str) -> Result<()> {
+        for file in self.checkout.files()? {
+            if let Ok(name) = file.strip_prefix("docs") {
+                tree.add(
+                    &format!("{folder}/{}", name.display()),
+                    fs::read(self.checkout.root().join(&file))?,
+                );
+            }
         }
         Ok(())
     }

@@ -42,8 +42,8 @@ pub(super) fn package(contents: &Contents<'_>, release: &Release) -> Result<File
     }
     let parts = [
         ("debian-binary", b"2.0\n".to_vec()),
-        ("control.tar.gz", gzip(&control.tar("./", release.time)?)?),
-        ("data.tar.gz", gzip(&installed.tar("./", release.time)?)?),
+        ("control.tar.gz", gzip(&control.tar("./", release.time)?, release.compression)?),
+        ("data.tar.gz", gzip(&installed.tar("./", release.time)?, release.compression)?),
     ];
     let name = format!("alphorn_{version}_{architecture}.deb");
     Ok(File { name, content: archive(&parts, release.time)? })
@@ -58,12 +58,13 @@ fn installed_files(contents: &Contents<'_>, release: &Release) -> Result<Tree> {
     contents.add_completions(&mut tree, "usr/share");
     contents.add_monitoring(&mut tree, "usr/share", "/usr")?;
     for (name, page) in &contents.manual {
-        tree.add(&format!("usr/share/man/man1/{name}.gz"), gzip(page)?);
+        tree.add(&format!("usr/share/man/man1/{name}.gz"), gzip(page, release.compression)?);
     }
     let documents = "usr/share/doc/alphorn";
+    contents.add_documents(&mut tree, documents)?;
     tree.add(&format!("{documents}/copyright"), contents.source("debian/copyright")?);
-    tree.add(&format!("{documents}/notices.gz"), gzip(contents.notices.as_bytes())?);
-    tree.add(&format!("{documents}/changelog.gz"), gzip(changes(release).as_bytes())?);
+    tree.add(&format!("{documents}/notices.gz"), gzip(contents.notices.as_bytes(), release.compression)?);
+    tree.add(&format!("{documents}/changelog.gz"), gzip(changes(release).as_bytes(), release.compression)?);
     tree.add(&format!("{documents}/CHANGELOG.md"), contents.document("CHANGELOG.md")?);
     Ok(tree)
 }

@@ -22,14 +22,18 @@ const DATA: &str = "var/lib/alphorn";
 /// Characters in a line of a PEM file.
 const PEM_COLUMNS: usize = 64;
 
-/// Creates the image.
-pub(super) fn image(contents: &Contents<'_>, release: &Release) -> Result<File> {
+/// Creates the image. `system_programs` are paths of programs and libraries that it takes from this machine.
+pub(super) fn image(contents: &Contents<'_>, system_programs: &[String], release: &Release) -> Result<File> {
     let version = release.semantic_version();
     let architecture = Architecture::current()?.container;
-    let layer = layer(contents)?.tar("", release.time)?;
+    let layer = layer(contents, system_programs)?.tar("", release.time)?;
     let configuration = serde_json::to_vec(&configuration(release, architecture, &digest(&layer)))?;
     let mut archive = Tree::default();
-    let layer = add_blob(&mut archive, "application/vnd.oci.image.layer.v1.tar+gzip", gzip(&layer)?);
+    let layer = add_blob(
+        &mut archive,
+        "application/vnd.oci.image.layer.v1.tar+gzip",
+        gzip(&layer, release.compression)?,
+    );
     let configuration = add_blob(&mut archive, "application/vnd.oci.image.config.v1+json", configuration);
     let manifest = json!({
         "schemaVersion": 2,
@@ -63,14 +67,11 @@ pub(super) fn image(contents: &Contents<'_>, release: &Release) -> Result<File> 
 }
 
 /// The files that a container sees.
-fn layer(contents: &Contents<'_>) -> Result<Tree> {
+fn layer(contents: &Contents<'_>, system_programs: &[String]) -> Result<Tree> {
     let mut tree = Tree::default();
     tree.add_program("usr/bin/alphorn", contents.programs.standalone.as_slice());
     tree.add_program("usr/lib/alphorn/nats-server", contents.nats_server.program.as_slice());
-    for (path, library) in contents.nats_server.libraries()? {
-        tree.add_program(path.trim_start_matches('/'), library);
-    }
-    super::speech::add(&mut tree)?;
+    super::system_files::add(&mut tree, system_programs)?;
     tree.add("etc/passwd", format!("alphorn:x:{USER}:{USER}:Alphorn:/{DATA}:/sbin/nologin\n"));
     tree.add("etc/group", format!("alphorn:x:{USER}:\n"));
     tree.add("etc/nsswitch.conf", "hosts: files dns\n");

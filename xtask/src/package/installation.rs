@@ -2,6 +2,7 @@
 
 mod client;
 mod cluster;
+mod demo;
 mod first_day;
 mod machine;
 mod network;
@@ -11,11 +12,12 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
 
 use self::client::Client;
 use self::machine::Machine;
 use self::package::{Package, run_container};
+use super::release::REHEARSAL;
 use crate::checkout::Checkout;
 
 /// Address of the server on its own machine.
@@ -25,48 +27,84 @@ const SERVER: &str = "http://127.0.0.1:8008";
 const MAKE_OLDER: &str = "\
 dpkg-deb --raw-extract new.deb older
 sed --in-place 's/^Version: .*/Version: 0.0.0~before/' older/DEBIAN/control
-dpkg-deb --build --root-owner-group older older.deb";
+dpkg-deb -Znone --build --root-owner-group older older.deb";
 
 /// Fails if a file in the data directory belongs to another user than the server.
 const ALL_OF_SERVER: &str = "test -z \"$(find /var/lib/alphorn ! -user alphorn)\"";
 
-/// Tests the packages in `folder`.
-pub(super) fn test(checkout: &Checkout, folder: &Path, older: Option<&Path>) -> Result<()> {
+/// The page with the settings for nginx.
+const PROXY_PAGE: &str = "docs/install/reverse-proxy.md";
+
+/// The options of `cargo xtask package test`.
+pub(super) struct Options<'a> {
+    folder: &'a Path,
+    older: Option<&'a Path>,
+    only: &'a str,
+}
+
+impl<'a> Options<'a> {
+    pub(super) fn parse(args: &[&'a str], folder: &'a Path) -> Result<Self> {
+        let mut options = Self { folder, older: None, only: "" };
+        for pair in args.chunks(2) {
+            match *pair {
+                ["--folder", folder] => options.folder = Path::new(folder),
+                ["--upgrade-from", file] => options.older = Some(Path::new(file)),
+                ["--only", text] => options.only = text,
+                _ => bail!("unknown options: {}\n\n{}", pair.join(" "), super::USAGE),
+            }
+        }
+        Ok(options)
+    }
+}
+
+/// A test, which gets the tar file of a bare system, and the package.
+type Test<'a> = &'a dyn Fn(&Path, &Path) -> Result<()>;
+
+pub(super) fn test(checkout: &Checkout, options: &Options<'_>) -> Result<()> {
     let started = Instant::now();
-    let cache = folder.with_file_name("package-test");
-    type Test<'a> = &'a dyn Fn(&Machine) -> Result<()>;
-    let tests: [(&str, &str, Test<'_>); 4] = [
-        ("Debian package", "", &|machine| debian_package(machine, &find(folder, ".deb")?, older)),
-        ("reverse proxy", ",nginx-light", &|machine| reverse_proxy(machine, &find(folder, ".deb")?)),
-        ("archive", "", &|machine| archive(machine, &find(folder, ".tar.gz")?)),
-        ("container image", Package::Image.further(), &|machine| container(machine, &find(folder, ".tar")?)),
-    ];
-    for (name, further, test) in tests {
-        let system = machine::debian(&cache, further)?;
-        println!("{name}:");
-        test(&Machine::boot(&system)?).with_context(|| format!("the {name} failed the test"))?;
-    }
+    let cache = checkout.target_folder()?.join("package-test");
+    let mut passed = 0;
+    let mut run = |name: &str, package: Package, further: &str, test: Test<'_>| -> Result<()> {
+        if name.contains(options.only) {
+            let file = find(options.folder, package.ending())?;
+            let system = machine::debian(&cache, &format!("{}{further}", package.further()))?;
+            println!("{name}:");
+            test(&system, &file).with_context(|| format!("the test `{name}` failed"))?;
+            passed += 1;
+        }
+        Ok(())
+    };
+
+    run("Debian package and its upgrade", Package::Debian, "", &|system, file| {
+        debian_package(&Machine::boot(system)?, file, options.older)
+    })?;
+    run("demo", Package::Debian, "", &|system, file| demo::test(&Machine::boot(system)?, file))?;
+    run("reverse proxy", Package::Debian, ",nginx-light", &|system, file| {
+        reverse_proxy(checkout, &Machine::boot(system)?, file)
+    })?;
+    run("archive", Package::Archive, "", &|system, file| archive(&Machine::boot(system)?, file))?;
+    run("container image", Package::Image, "", &|system, file| container(&Machine::boot(system)?, file))?;
     for package in Package::ALL {
-        let (system, file) = (machine::debian(&cache, package.further())?, find(folder, package.ending())?);
-        println!("first day with the {package}:");
-        first_day::test(checkout, &system, package, &file)
-            .with_context(|| format!("the first day with the {package} failed"))?;
-        println!("cluster with the {package}:");
-        cluster::test(&system, package, &file)
-            .with_context(|| format!("the cluster with the {package} failed"))?;
+        run(&format!("first day with the {package}"), package, "", &|system, file| {
+            first_day::test(checkout, system, package, file)
+        })?;
+        run(&format!("cluster with the {package}"), package, "", &|system, file| {
+            cluster::test(system, package, file)
+        })?;
     }
-    let passed = tests.len() + 2 * Package::ALL.len();
+
+    ensure!(passed > 0, "no test has `{}` in its name", options.only);
     println!("package test: {passed} passed, 0 failed, {:.0} s", started.elapsed().as_secs_f64());
     Ok(())
 }
 
-/// The package whose name ends so.
+/// The server's package whose name ends so.
 fn find(folder: &Path, ending: &str) -> Result<PathBuf> {
     let files = fs::read_dir(folder)
         .with_context(|| format!("{} does not exist; run `cargo xtask package` first", folder.display()))?;
     let mut paths = files.filter_map(|entry| Some(entry.ok()?.path()));
     paths
-        .find(|path| path.to_string_lossy().ends_with(ending))
+        .find(|path| path.to_string_lossy().ends_with(ending) && !path.ends_with("alphorn-desktop.deb"))
         .with_context(|| format!("{} has no package that ends with {ending}", folder.display()))
 }
 
@@ -99,16 +137,7 @@ fn debian_package(machine: &Machine, package: &Path, older: Option<&Path>) -> Re
     machine.wait_for_server()?;
     people.check()?;
 
-    step("an upgrade restarts it and keeps messages, sessions and settings");
-    machine.run("echo '# changed' >>/etc/alphorn/alphorn.toml")?;
-    let before = machine.run("systemctl show --property MainPID alphorn")?;
-    machine.run("apt-get install --yes ./new.deb")?;
-    ensure!(
-        machine.run("systemctl show --property MainPID alphorn")? != before,
-        "the old version still runs"
-    );
-    machine.run("grep --quiet '# changed' /etc/alphorn/alphorn.toml")?;
-    people.check()?;
+    upgrade(machine, &people)?;
 
     step("backups to a directory that systemd protects are refused with the reason");
     for directory in ["/mnt/nas/new", "/mnt/nas"] {
@@ -141,10 +170,29 @@ fn debian_package(machine: &Machine, package: &Path, older: Option<&Path>) -> Re
     Ok(())
 }
 
+fn upgrade(machine: &Machine, people: &Conversation<'_>) -> Result<()> {
+    step("an upgrade restarts it and keeps messages, sessions and settings");
+    machine.run("echo '# changed' >>/etc/alphorn/alphorn.toml")?;
+    let before = machine.run("systemctl show --property MainPID alphorn")?;
+    // If the default settings differ between the releases, dpkg would ask which file to use.
+    let said = machine.run("apt-get install --yes --option Dpkg::Options::=--force-confold ./new.deb")?;
+    ensure!(
+        machine.run("systemctl show --property MainPID alphorn")? != before,
+        "the old version still runs:\n{said}"
+    );
+    machine.run("grep --quiet '# changed' /etc/alphorn/alphorn.toml")?;
+    people.check()?;
+
+    step("the upgrade can be finalised, and the manual is installed");
+    machine.run("alphorn upgrade finalise --yes --force")?;
+    machine.run("cd /usr/share/doc/alphorn && test -s operate/index.md && test -d images")?;
+    people.check()
+}
+
 /// Installs the package without a server name, answers from the command line, and removes everything.
 fn first_start(machine: &Machine) -> Result<()> {
     step("without a name, it serves a page that asks for it, and says where");
-    let said = machine.run("apt-get install --yes ./older.deb")?;
+    let said = machine.run("apt-get install --yes ./new.deb")?;
     ensure!(said.contains("Open its page") && said.contains("asks for the code"), "it says:\n{said}");
     machine.run("curl --silent --fail http://127.0.0.1:8008/_alphorn/v1/setup")?;
     machine.run("! alphorn user list")?;
@@ -162,8 +210,14 @@ fn first_start(machine: &Machine) -> Result<()> {
     Ok(())
 }
 
-/// Lets `alphorn doctor` examine nginx with its defaults, and with the settings of docs/installation.md.
-fn reverse_proxy(machine: &Machine, package: &Path) -> Result<()> {
+fn documented_proxy(checkout: &Checkout) -> Result<String> {
+    let page = checkout.read(PROXY_PAGE)?;
+    let block = page.split("```").find_map(|block| block.strip_prefix("nginx"));
+    Ok(block.with_context(|| format!("{PROXY_PAGE} has no example for nginx"))?.to_owned())
+}
+
+/// Lets `alphorn doctor` examine nginx with its defaults, and with the settings of the manual.
+fn reverse_proxy(checkout: &Checkout, machine: &Machine, package: &Path) -> Result<()> {
     machine.copy(package, "alphorn.deb")?;
     machine.run("apt-get install --yes ./alphorn.deb && alphorn setup --server-name example.org --url http://127.0.0.1")?;
     machine.wait_for_server()?;
@@ -180,26 +234,28 @@ fn reverse_proxy(machine: &Machine, package: &Path) -> Result<()> {
         ensure!(findings.contains(fault), "`{fault}` is missing in:\n{findings}");
     }
     step("the documented settings are good");
-    let documented = include_str!("../../../docs/installation.md")
-        .split("```")
-        .find_map(|block| block.strip_prefix("nginx"));
-    let findings = examine(documented.context("the documentation has no example")?)?;
+    let findings = examine(&documented_proxy(checkout)?)?;
     ensure!(findings.starts_with("good"), "the doctor says:\n{findings}");
     Ok(())
 }
 
-/// Follows docs/installation.md.
+/// Follows docs/install/other-linux.md.
 fn archive(machine: &Machine, archive: &Path) -> Result<()> {
     step("it is installed with the commands of the documentation");
     Package::Archive.install(machine, archive, Some("example.org"))?;
     Conversation::begin(machine)?.check()?;
+
+    if archive.file_name().is_some_and(|name| name.to_string_lossy().contains(REHEARSAL)) {
+        step("not checked in a rehearsal: that its program needs no library");
+        return Ok(());
+    }
 
     step("its program needs no library");
     machine.run("mkdir empty && cp /usr/local/bin/alphorn empty && chroot empty /alphorn --version")?;
     Ok(())
 }
 
-/// Follows docs/installation.md.
+/// Follows docs/install/container.md.
 fn container(machine: &Machine, image: &Path) -> Result<()> {
     step("it is loaded and runs without root");
     Package::Image.install(machine, image, Some("example.org"))?;
@@ -248,5 +304,15 @@ impl<'a> Conversation<'a> {
         let messages = self.reader.on(machine).messages(&self.room)?;
         ensure!(messages == [Self::MESSAGE], "the room contains {messages:?}");
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_manual_has_the_settings_that_the_proxy_test_reads() {
+        assert!(documented_proxy(&Checkout::find().unwrap()).unwrap().contains("proxy_pass"));
     }
 }

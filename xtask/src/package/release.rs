@@ -1,14 +1,18 @@
 //! The version and time of what is packaged, from the manifest and the commit.
 
 use anyhow::{Context as _, Result, bail};
+use flate2::Compression;
 
 use crate::checkout::Checkout;
+
+/// Ends the version of packages whose programs were not built for them.
+pub(super) const REHEARSAL: &str = ".rehearsal";
 
 /// What is packaged.
 #[derive(Clone, Debug)]
 pub(super) struct Release {
     /// The version in the manifest.
-    number: String,
+    pub(super) number: String,
     /// Time and hash of a commit that is not tagged as that version.
     snapshot: Option<String>,
     /// Seconds since 1970 at which the commit was made. All files get this time.
@@ -17,11 +21,12 @@ pub(super) struct Release {
     pub(super) date: String,
     /// The same time in the format of e-mails.
     pub(super) mail_date: String,
+    pub(super) compression: Compression,
 }
 
 impl Release {
-    /// The release that the checkout's current commit is.
-    pub(super) fn of(checkout: &Checkout) -> Result<Self> {
+    /// The release that the checkout's current commit is. A rehearsal says so in its version, and is not compressed.
+    pub(super) fn of(checkout: &Checkout, is_rehearsal: bool) -> Result<Self> {
         let manifest = checkout.text("Cargo.toml".as_ref())?.context("Cargo.toml is not text")?;
         let manifest: toml::Table = manifest.parse().context("Cargo.toml")?;
         let number = manifest
@@ -34,12 +39,12 @@ impl Release {
         let hash = git(checkout, &["log", "-1", "--abbrev=10", "--format=%h"])?;
         let tagged =
             git(checkout, &["tag", "--points-at", "HEAD"])?.lines().any(|tag| tag == format!("v{number}"));
-        if !git(checkout, &["status", "--porcelain"])?.is_empty() {
-            eprintln!("warning: the packages contain changes that are not committed");
-        }
+        let mark = if is_rehearsal { REHEARSAL } else { "" };
+
         Ok(Self {
             number: number.to_owned(),
-            snapshot: (!tagged).then(|| format!("git{digits}.{hash}")),
+            snapshot: (is_rehearsal || !tagged).then(|| format!("git{digits}.{hash}{mark}")),
+            compression: if is_rehearsal { Compression::none() } else { Compression::best() },
             time: commit_date("format-local:%s")?.parse().context("git's time of the commit")?,
             date: commit_date("format-local:%Y-%m-%dT%H:%M:%SZ")?,
             mail_date: commit_date("rfc-local")?,
@@ -77,6 +82,7 @@ pub(super) fn example() -> Release {
     Release {
         number: "1.2.0".to_owned(),
         snapshot: Some("git20261218165501.9a7d1e8".to_owned()),
+        compression: Compression::none(),
         time: 1_797_612_901,
         date: "2026-12-18T16:55:01Z".to_owned(),
         mail_date: "Fri, 18 Dec 2026 16:55:01 +0000".to_owned(),

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::io::Write as _;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result};
 use flate2::{Compression, GzBuilder};
 use tar::{Builder, EntryType, Header};
 
@@ -78,11 +78,15 @@ fn append(
     content: Option<&[u8]>,
     time: u64,
 ) -> Result<()> {
-    ensure!(path.len() <= PATH_BYTES_MAX, "the path {path} is too long for a tar archive");
+    if path.len() > PATH_BYTES_MAX {
+        append_long_path(archive, path)?;
+    }
+    let path = path.as_bytes().get(..PATH_BYTES_MAX).unwrap_or(path.as_bytes());
+
     let content = content.map_or((EntryType::Directory, &[][..]), |content| (EntryType::Regular, content));
     let mut header = Header::new_gnu();
     let name = header.as_old_mut().name.get_mut(..path.len()).context("the path is too long")?;
-    name.copy_from_slice(path.as_bytes());
+    name.copy_from_slice(path);
     header.set_entry_type(content.0);
     header.set_size(content.1.len().try_into()?);
     header.set_mode(attributes.mode);
@@ -97,9 +101,21 @@ fn append(
     Ok(archive.append(&header, content.1)?)
 }
 
+/// GNU tar stores a long path as the content of an entry that precedes the file.
+fn append_long_path(archive: &mut Builder<Vec<u8>>, path: &str) -> Result<()> {
+    let content = format!("{path}\0");
+    let mut header = Header::new_gnu();
+    header.set_entry_type(EntryType::GNULongName);
+    header.set_size(content.len().try_into()?);
+    header.set_mode(0o644);
+    header.set_uid(0);
+    header.set_gid(0);
+    Ok(archive.append_data(&mut header, "@LongLink", content.as_bytes())?)
+}
+
 /// Compresses with gzip, without a time or the name of a system.
-pub(super) fn gzip(content: &[u8]) -> Result<Vec<u8>> {
-    let mut encoder = GzBuilder::new().write(Vec::new(), Compression::best());
+pub(super) fn gzip(content: &[u8], compression: Compression) -> Result<Vec<u8>> {
+    let mut encoder = GzBuilder::new().write(Vec::new(), compression);
     encoder.write_all(content)?;
     Ok(encoder.finish()?)
 }
@@ -137,9 +153,13 @@ mod tests {
     }
 
     #[test]
-    fn long_paths_are_refused() {
+    fn long_paths_are_stored_in_full() {
+        let path = "a".repeat(PATH_BYTES_MAX + 1);
         let mut tree = Tree::default();
-        tree.add(&"a".repeat(101), "");
-        assert!(tree.tar("", 0).is_err());
+        tree.add(&path, "");
+
+        let archive = tree.tar("", 0).unwrap();
+        let mut read = tar::Archive::new(archive.as_slice());
+        assert_eq!(read.entries().unwrap().next().unwrap().unwrap().path_bytes(), path.as_bytes());
     }
 }

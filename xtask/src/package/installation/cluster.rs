@@ -1,4 +1,4 @@
-//! The three commands of docs/cluster.md on three systems with their own addresses, the loss of a machine, its
+//! The three commands of docs/install/cluster.md on three systems with their own addresses, the loss of a machine, its
 //! replacement, and a standby site.
 
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! Installs each kind of package with the commands of docs/installation.md.
+//! Installs each kind of package with the commands of docs/install.
 
 use std::fmt;
 use std::path::Path;

@@ -9,7 +9,7 @@ alphorn_server_name: ""
 alphorn_admin_name: ""
 alphorn_admin_password: ""
 
-# The content of /etc/alphorn/alphorn.toml: see docs/configuration.md.
+# The content of /etc/alphorn/alphorn.toml: see docs/reference/configuration.md.
 alphorn_config: {}
 # Whether --diff shows changes of that file, which can contain secrets.
 alphorn_show_config_diff: false
