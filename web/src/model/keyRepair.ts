@@ -1,4 +1,5 @@
 /** The rules by which members pass missing message keys on to each other: docs/decisions/0111. Pure. */
+import { DAY_MS } from "./time.ts";
 
 /**
  * The field of an encrypted message's content with the id of the room's latest event when it was written. It shows that
@@ -10,7 +11,7 @@ export const WRITTEN_AFTER = "io.alphorn.after";
 export const HISTORY_SHARED = "io.alphorn.keyring.shared";
 
 /** A key that nobody has passed on for this long is called lost. It is still asked for. */
-const WAITING_MAX_MS = 7 * 86_400_000;
+const WAITING_MAX_MS = 7 * DAY_MS;
 /** Most gaps in a request and in the account data: both must fit into 64 kB. */
 export const GAPS_MAX = 100;
 

@@ -1,10 +1,9 @@
 /** The lifetime of messages in a room (MSC1763, `m.room.retention`). Pure. */
+import { DAY_MS } from "./time.ts";
 
 export const RETENTION_TYPES = ["m.room.retention", "org.matrix.msc1763.retention"] as const;
 
 const LIFETIME_MIN_MS = 1_000;
-
-const DAY_MS = 86_400_000;
 
 /** The options in the settings. */
 export const LIFETIMES_MS: readonly number[] = [1, 7, 30, 90, 365].map((days) => days * DAY_MS);

@@ -1,6 +1,6 @@
 /** Formats times. The current time is passed in. */
 
-const DAY_MS = 24 * 3600 * 1000;
+export const DAY_MS = 24 * 3600 * 1000;
 
 function startOfDay(atMs: number): number {
     const date = new Date(atMs);

@@ -1,5 +1,5 @@
 /** Times of rotas. They are shown in the zone of the rota, and only the server converts them to instants. */
-import { localeOf } from "../../model/time.ts";
+import { DAY_MS, localeOf } from "../../model/time.ts";
 import type { Schemas } from "./api.ts";
 
 export type Layer = Schemas["Layer"];
@@ -7,7 +7,6 @@ export type Period = Schemas["Period"];
 export type Rota = Schemas["Rota"];
 export type Schedule = Schemas["Schedule"];
 
-export const DAY_MS = 86_400_000;
 export const WEEKDAYS = [1, 2, 3, 4, 5, 6, 7];
 
 /** `2027-01-04T08:00`: what clocks in a zone show at an instant. */

@@ -3,12 +3,13 @@ import type { MatrixClient } from "matrix-js-sdk";
 import { apiPath, request } from "../request.ts";
 import type { ArchiveSchemas } from "./api.ts";
 import { cryptoOf } from "../sdk/internals.ts";
+import { DAY_MS } from "../../model/time.ts";
 
 /** The account data of a room that says when the person last answered. */
 const ANSWER = "io.alphorn.archive.earlier";
 
 /** If keys are still missing after this time, the person is asked again. */
-const PAUSE_MS = 30 * 86_400_000;
+const PAUSE_MS = 30 * DAY_MS;
 
 export function fetchEarlierMessages(
     client: MatrixClient,

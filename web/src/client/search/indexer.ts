@@ -11,6 +11,7 @@ import { messageContent } from "../timeline/eventToItem.ts";
 import { fetchHistoryPage } from "../timeline/historyPages.ts";
 import type { LocalIndex } from "./localIndex.ts";
 import { logged, logFailure } from "../../model/failureLog.ts";
+import { DAY_MS } from "../../model/time.ts";
 import { isLargeRoom } from "../sdk/largeRooms.ts";
 
 export interface IndexStatus {
@@ -23,7 +24,6 @@ export interface IndexStatus {
     hasOlder: boolean;
 }
 
-const DAY_MS = 24 * 3600 * 1000;
 const INITIAL_PERIOD_MS = 60 * DAY_MS;
 const EVENTS_PER_PAGE = 100;
 /** Most events of a large room, and without text. */

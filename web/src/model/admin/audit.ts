@@ -1,4 +1,5 @@
 /** Converts entries of the audit log to texts and details. */
+import { DAY_MS } from "../time.ts";
 
 export interface Entry {
     action: string;
@@ -54,7 +55,6 @@ export function auditArea(action: string): string {
 }
 
 export type Period = "all" | "day" | "week" | "month";
-const DAY_MS = 24 * 3600 * 1000;
 
 /** The beginning of the selected period. */
 export function periodStart(span: Period, nowMs: number): number | undefined {

@@ -1,4 +1,5 @@
 /** Converts server settings to a form, and the form to changes. */
+import { DAY_MS } from "../time.ts";
 
 export type Registration = "closed" | "token" | "open";
 
@@ -47,7 +48,6 @@ export interface SettingsForm {
 export type SettingsChange = Partial<{ [Name in keyof StoredSettings]: StoredSettings[Name] | null }>;
 
 const MB = 1_000_000;
-const DAY_MS = 86_400_000;
 
 export function toSettingsForm(stored: StoredSettings): SettingsForm {
     return {

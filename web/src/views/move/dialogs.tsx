@@ -8,13 +8,13 @@ import { useStore } from "../../design/useStore.ts";
 import type { TranslationKey } from "../../i18n/i18n.ts";
 import { isUserId, roomsWith, type MovePreview, type RoomIssue } from "../../model/moves.ts";
 import { siteOf } from "../../model/sites.ts";
+import { DAY_MS } from "../../model/time.ts";
 import { useClient } from "../ClientContext.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { useAsyncAction } from "../useAsyncAction.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { useMoves } from "./useMoves.ts";
 
-const DAY_MS = 86_400_000;
 /** Longer lists of rooms are collapsed. */
 const OPEN_ROOMS_MAX = 5;
 

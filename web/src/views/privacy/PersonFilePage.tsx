@@ -7,7 +7,7 @@ import { Button } from "../../design/Button.tsx";
 import { Dialog } from "../../design/Dialog.tsx";
 import { Field } from "../../design/Field.tsx";
 import { Name } from "../../design/Name.tsx";
-import { localeOf } from "../../model/time.ts";
+import { DAY_MS, localeOf } from "../../model/time.ts";
 import { useClient } from "../ClientContext.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { useAsyncAction } from "../useAsyncAction.ts";
@@ -16,7 +16,6 @@ import { CategoryList } from "./CategoryList.tsx";
 import { DownloadFile } from "./DownloadFile.tsx";
 import { useServerData, wholeClient } from "../data/useServerData.ts";
 
-const DAY_MS = 24 * 3600 * 1000;
 const POLL_MS = 1000;
 
 const dateOf = (atMs: number, language: string): string =>

@@ -3,7 +3,7 @@ import { useRef, useState } from "react";
 import { serverNow } from "../../client/serverTime.ts";
 import { exportRoom } from "../../client/rooms/exportRoom.ts";
 import { exportFileName } from "../../model/roomExport.ts";
-import { listTime } from "../../model/time.ts";
+import { DAY_MS, listTime } from "../../model/time.ts";
 import { Button } from "../../design/Button.tsx";
 import { Dialog } from "../../design/Dialog.tsx";
 import { toasts } from "../../design/Toasts.tsx";
@@ -15,7 +15,6 @@ import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { SettingChoice } from "./SettingChoice.tsx";
 import "./roomSettings.css";
 
-const DAY_MS = 24 * 3600 * 1000;
 const SINCE = { all: Number.POSITIVE_INFINITY, month: 30 * DAY_MS, week: 7 * DAY_MS };
 
 export default function ExportDialog({ roomId, onClose }: { roomId: string; onClose: () => void }) {

@@ -8,6 +8,7 @@ import { EmptyState } from "../../design/Empty.tsx";
 import { Name } from "../../design/Name.tsx";
 import { useStore } from "../../design/useStore.ts";
 import type { TranslationKey } from "../../i18n/i18n.ts";
+import { DAY_MS } from "../../model/time.ts";
 import { useClient } from "../ClientContext.ts";
 import { searchWords } from "../quickSwitcher/quickSwitcherStore.ts";
 import { Link } from "../Link.tsx";
@@ -26,7 +27,6 @@ import "../people/people.css";
 import "../roomPanel/roomPanel.css";
 import "./search.css";
 
-const DAY_MS = 24 * 3600 * 1000;
 type Period = "today" | "week" | "month" | "any";
 const PERIODS: readonly (readonly [Period, TranslationKey])[] = [
     ["today", "search.today"],

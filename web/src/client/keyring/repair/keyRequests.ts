@@ -12,6 +12,7 @@ import { cleanName, localpart } from "../../../model/names.ts";
 import { serverOf } from "../../../model/sites.ts";
 import { Store, WritableStore } from "../../../model/store.ts";
 import { isTelephone } from "../../../model/telephones.ts";
+import { DAY_MS } from "../../../model/time.ts";
 import type { Identities } from "../../sdk/identities.ts";
 import { serverNow } from "../../serverTime.ts";
 import { backupSearched, privateMasterKey, sendToDevices, signedDevices } from "../../sdk/crypto.ts";
@@ -23,7 +24,7 @@ import type { KeyAnswer, KeyRequest } from "./protocol.ts";
 import { exportRoomKeys } from "../../sdk/olmMachine.ts";
 
 const REQUESTERS_MAX = 500;
-const LIFETIME_MS = 30 * 86_400_000;
+const LIFETIME_MS = 30 * DAY_MS;
 /** Keys in one answer, which must not exceed 64 kB. */
 const ANSWER_KEYS_MAX = 50;
 /** Between two rounds of answers, so that a flood of requests cannot keep this device busy. */

@@ -15,12 +15,13 @@ import { Helpers } from "./whomToAsk.ts";
 import { answerKey, loadMessage, openKeys, REQUEST, type KeyAnswer, type KeyRequest } from "./protocol.ts";
 import { cryptoOf } from "../../sdk/internals.ts";
 import { logged } from "../../../model/failureLog.ts";
+import { DAY_MS } from "../../../model/time.ts";
 
 /** A key often arrives just after its message. */
 const GRACE_MS = 1_000;
 const REPEAT_MIN_MS = 30_000;
 const REPEAT_MAX_MS = 60 * 60_000;
-const RECEIPT_HOLD_MS = 86_400_000;
+const RECEIPT_HOLD_MS = DAY_MS;
 /** Gaps beyond `GAPS_MAX` wait in memory for their turn. */
 const TRACKED_MAX = 5_000;
 const ANSWERS_MAX = 500;

@@ -1,5 +1,6 @@
 /** Which lines of an export are not about somebody who works here today. */
 import { foldName } from "./names.ts";
+import { DAY_MS } from "../../time.ts";
 
 const YES = /^(true|wahr|vrai|vero|yes|ja|oui|si|y|j|x|1)$/;
 const NO = /^(false|falsch|faux|falso|no|nein|non|n|0)$/;
@@ -31,7 +32,6 @@ const MONTHS =
         .split(" ")
         .map((start) => new RegExp(`(^|[^a-z])(${start})`));
 
-const DAY_MS = 86_400_000;
 /** Excel counts days from here. */
 const EXCEL_EPOCH_MS = Date.UTC(1899, 11, 30);
 

@@ -8,6 +8,7 @@ import { Button } from "../../../design/Button.tsx";
 import { Dialog } from "../../../design/Dialog.tsx";
 import { Field } from "../../../design/Field.tsx";
 import { Segmented } from "../../../design/Segmented.tsx";
+import { DAY_MS } from "../../../model/time.ts";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { useAsyncAction } from "../../useAsyncAction.ts";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
@@ -15,7 +16,6 @@ import { CopyField } from "../parts/CopyField.tsx";
 import { useAdminApi } from "../parts/useAdminApi.ts";
 
 type Expiry = "keep" | "day" | "week" | "month" | "never";
-const DAY_MS = 24 * 3600 * 1000;
 const EXPIRY_MS: Record<Exclude<Expiry, "keep" | "never">, number> = {
     day: DAY_MS,
     week: 7 * DAY_MS,

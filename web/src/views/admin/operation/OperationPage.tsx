@@ -18,11 +18,12 @@ import { StatusSummary } from "../parts/StatusSummary.tsx";
 import { FIGURES, figureSentence } from "./figureTexts.ts";
 import { useServerData } from "../../data/useServerData.ts";
 import { adminApiOf } from "../../../client/admin/admin.ts";
+import { DAY_MS } from "../../../model/time.ts";
 import "./operationPage.css";
 
 const REFRESH_MS = 10_000;
 /** The plan is part of the summary if a disk is full within this time. */
-const SOON_MS = 30 * 86_400_000;
+const SOON_MS = 30 * DAY_MS;
 const OBJECTIVES: readonly Figure["id"][] = ["writes", "deliveries", "readable"];
 
 export function OperationPage() {

@@ -3,9 +3,9 @@ import { useTranslation } from "../../useTranslation.ts";
 import { StatusSummary } from "../parts/StatusSummary.tsx";
 import { useServerData } from "../../data/useServerData.ts";
 import { adminApiOf } from "../../../client/admin/admin.ts";
+import { DAY_MS } from "../../../model/time.ts";
 
 const EVERY_MS = 5000;
-const DAY_MS = 24 * 60 * 60 * 1000;
 
 export function UpgradeSummary() {
     const t = useTranslation();

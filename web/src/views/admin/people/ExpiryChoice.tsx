@@ -1,10 +1,10 @@
 /** How long an invitation is valid. */
 import { Segmented } from "../../../design/Segmented.tsx";
+import { DAY_MS } from "../../../model/time.ts";
 import { useTranslation } from "../../useTranslation.ts";
 
 export type Expiry = "day" | "week" | "month";
 
-const DAY_MS = 24 * 3600 * 1000;
 export const EXPIRY_MS: Record<Expiry, number> = { day: DAY_MS, week: 7 * DAY_MS, month: 30 * DAY_MS };
 
 export function ExpiryChoice({ value, onChange }: { value: Expiry; onChange: (life: Expiry) => void }) {

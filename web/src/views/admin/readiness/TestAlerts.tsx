@@ -5,14 +5,13 @@ import { Button } from "../../../design/Button.tsx";
 import { Field } from "../../../design/Field.tsx";
 import { Switch } from "../../../design/Switch.tsx";
 import { formatCount, formatDateTime } from "../../../model/admin/format.ts";
+import { DAY_MS } from "../../../model/time.ts";
 import { useInboxStore } from "../../data/useAlerts.ts";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { useAsyncAction } from "../../useAsyncAction.ts";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { ActionDialog } from "../parts/ActionDialog.tsx";
 import { Rehearse } from "./Rehearsal.tsx";
-
-const DAY_MS = 86_400_000;
 
 /** The value of a date and time field, for ten o'clock some days from now. */
 function tenOClockIn(days: number): string {

@@ -1,10 +1,10 @@
 /** The age of stored data. */
-import { dateAndTime, localeOf } from "../../../model/time.ts";
+import { DAY_MS, dateAndTime, localeOf } from "../../../model/time.ts";
 import { useNow } from "../../rooms/useNow.ts";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
 
 const UNITS_MS = [
-    ["day", 86_400_000],
+    ["day", DAY_MS],
     ["hour", 3_600_000],
     ["minute", 60_000],
 ] as const;

@@ -1,8 +1,9 @@
 /** A rota with its shifts, swaps, overrides and handover note. */
 import { useState } from "react";
-import { DAY_MS, shiftFormat, type Period, type Schedule } from "../../../client/alerts/rotas.ts";
+import { shiftFormat, type Period, type Schedule } from "../../../client/alerts/rotas.ts";
 import { Button } from "../../../design/Button.tsx";
 import { Name } from "../../../design/Name.tsx";
+import { DAY_MS } from "../../../model/time.ts";
 import { useClient } from "../../ClientContext.ts";
 import { ErrorLine, ErrorText } from "../../ErrorLine.tsx";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";

@@ -1,13 +1,13 @@
 /** A week of a rota. The top row is the answer, who is on duty; the layers are below it. */
 import { ChevronLeft, ChevronRight } from "lucide-react";
 import type { Schemas } from "../../../client/alerts/api.ts";
-import { DAY_MS, addDays, shiftFormat, wallDay, type Period, type Schedule } from "../../../client/alerts/rotas.ts";
+import { addDays, shiftFormat, wallDay, type Period, type Schedule } from "../../../client/alerts/rotas.ts";
 import { Button, IconButton } from "../../../design/Button.tsx";
 import { Name } from "../../../design/Name.tsx";
 import { cleanName, localpart } from "../../../model/names.ts";
 import { useClient } from "../../ClientContext.ts";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
-import { localeOf } from "../../../model/time.ts";
+import { DAY_MS, localeOf } from "../../../model/time.ts";
 
 /** The server cuts shifts that reach this far beyond the week. */
 const MARGIN_MS = 35 * DAY_MS;
