@@ -50,7 +50,7 @@ async function changeDevices(page) {
 }
 
 /** The fake camera only claims to blur. So a sharp poster shows that the client leaves the work to it. */
-async function useBlurOfCamera(a, b) {
+async function blurWithCamera(a, b) {
     await press(b, "Camera");
     await b.evaluate(() => (globalThis.cameraBlurs = true));
     await press(b, "Camera");
@@ -92,7 +92,7 @@ async function hidesTheWard(world) {
     await Promise.all([seesInWard(a, "person"), hearsInWard(a, "voice")]);
     assert.doesNotMatch((await framesOfWard(a)).join(), /poster/);
 
-    await useBlurOfCamera(a, b);
+    await blurWithCamera(a, b);
     await choose(b, "Blur background");
     await choose(b, "Suppress noise");
     await Promise.all([seesInWard(a, "person poster"), hearsInWard(a, "voice beep")]);

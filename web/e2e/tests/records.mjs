@@ -39,7 +39,7 @@ async function defineClass(page) {
     await inspect(page, "classes");
 }
 
-async function useClass(page) {
+async function applyClass(page) {
     await page.click('button[aria-label="New chat"]');
     await page.click('.dlg .segm button:has-text("Room")');
     await page.fill('input[name="room-name"]', "Ward 4");
@@ -99,7 +99,7 @@ async function scene({ server, browser }) {
     await open(first, "Records");
     await defineClass(first);
     await open(a, "Chats");
-    await useClass(a);
+    await applyClass(a);
     await placeHold(first, anna);
 
     const second = await start(remo, "/records/proposals");

@@ -68,7 +68,7 @@ export class CallFailover {
                     .waitForNode(this.#remainingMs(), signal)
                     .catch(logged("callFailover", null));
                 if (node === null || signal.aborted) break;
-                const end = await this.#useNode(node);
+                const end = await this.#runOnNode(node);
                 if (signal.aborted || this.#isFinal(end)) return end;
                 this.hooks.onInterrupted();
                 if (end === "lost") await this.nodes.nodeFailed(node);
@@ -103,7 +103,7 @@ export class CallFailover {
     }
 
     /** Takes part through a node until the connection ends, or the client changes to another node. */
-    async #useNode(node: string): Promise<ConnectionEnd> {
+    async #runOnNode(node: string): Promise<ConnectionEnd> {
         const connection = this.hooks.connect(node);
         this.#current = { node, connection };
         const abandoned = this.#untilAbandoned(node, connection);

@@ -338,7 +338,7 @@ export class NodeSelector {
         this.#debouncer.nodeSuspect(this.#lastContact.previous());
         const found = await this.#probeAll();
         if (found) {
-            this.#useNode(found);
+            this.#switchToNode(found);
             return true;
         }
         const isRetrying = !this.#alive;
@@ -369,7 +369,7 @@ export class NodeSelector {
             this.#retryNow = null;
             if (this.#alive) return;
             const found = await this.#probeAll();
-            if (found) return this.#useNode(found);
+            if (found) return this.#switchToNode(found);
             // Users of a visible page should wait less than a second; hidden pages can probe less often.
             waitMs = Math.min(waitMs * 1.5, this.#visible || this.#calls.size > 0 ? 1_000 : 10_000);
         }
@@ -385,7 +385,7 @@ export class NodeSelector {
         if (alive && !this.#alive) this.#roundTripMs = Math.max(this.#roundTripMs, tookMs / 2);
     }
 
-    #useNode(url: string): void {
+    #switchToNode(url: string): void {
         if (url === this.#current) this.#markAlive(url);
         else this.#switchTo(url, "silent");
         const health = this.#nodeStatus(url).health;

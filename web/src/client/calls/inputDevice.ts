@@ -66,7 +66,7 @@ export class InputDevice extends Store<InputState> {
         const watch = new AbortController();
         const { signal } = watch;
 
-        const onDevices = (): void => void this.#usePreferred(signal).catch(logged("inputDevice"));
+        const onDevices = (): void => void this.#switchToPreferred(signal).catch(logged("inputDevice"));
         navigator.mediaDevices?.addEventListener("devicechange", onDevices, { signal });
 
         const follow = (status: PermissionStatus): void =>
@@ -76,7 +76,7 @@ export class InputDevice extends Store<InputState> {
         return watch;
     }
 
-    async #usePreferred(signal: AbortSignal): Promise<void> {
+    async #switchToPreferred(signal: AbortSignal): Promise<void> {
         const attempt = this.#source;
         // The state has the problem of a failed attempt.
         const current = await attempt?.then(
@@ -88,7 +88,7 @@ export class InputDevice extends Store<InputState> {
         );
 
         if (signal.aborted || this.getSnapshot().problem === "blocked") return;
-        if (attempt !== this.#source) return this.#usePreferred(signal);
+        if (attempt !== this.#source) return this.#switchToPreferred(signal);
 
         // The system's default comes first. Its id can stay the same for another device, unlike its group.
         const chosen = microphones.find(({ deviceId }) => deviceId === this.#choice().id);
@@ -119,14 +119,14 @@ export class InputDevice extends Store<InputState> {
             signal.addEventListener("abort", () => source.stop());
             source.addEventListener("ended", () => this.#onUnplugged(), { signal });
             if (!withEffect) this.#show({ ...CLOSED, track: source });
-            else if (isBlurred(source)) this.#useBlurOfDevice(source, signal);
+            else if (isBlurred(source)) this.#adoptBlurOfDevice(source, signal);
             else void this.#applyEffect(source, signal);
         } catch (error) {
             if (!signal.aborted) this.#release({ ...CLOSED, problem: deviceProblem(error) });
         }
     }
 
-    #useBlurOfDevice(source: MediaStreamTrack, signal: AbortSignal): void {
+    #adoptBlurOfDevice(source: MediaStreamTrack, signal: AbortSignal): void {
         source.addEventListener("configurationchange", () => isBlurred(source) || this.#reopen(), { signal });
         this.#show({ ...CLOSED, track: source });
     }

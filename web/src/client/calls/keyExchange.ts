@@ -92,7 +92,7 @@ export class KeyExchange {
     /** Call this when the members of the call, or its rules, have changed. */
     update(): void {
         this.#updateWarning();
-        this.#useEarlyKeys();
+        this.#applyEarlyKeys();
         if (this.#state === "busy") this.#state = "outdated";
         if (this.#state === "idle") void this.#run();
     }
@@ -160,7 +160,7 @@ export class KeyExchange {
         this.update();
     };
 
-    #useEarlyKeys(): void {
+    #applyEarlyKeys(): void {
         this.#early = this.#early.filter((key) => {
             const member = this.session.memberships.find((one) => isSameDevice(one, key));
             if (member && member.rtcBackendIdentity !== this.#identity()) this.onKey(key, member.rtcBackendIdentity);

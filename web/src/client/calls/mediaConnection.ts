@@ -67,7 +67,7 @@ export class MediaConnection implements CallConnection {
     readonly #publishers: TrackPublisher[] = [];
     readonly #voices = new Set<RemoteTrack>();
     readonly #timer = setInterval(() => this.#checkMediaPath(), CHECK_INTERVAL_MS);
-    readonly #stopFollowingChoice = deviceChoice.subscribe(() => this.#useSpeaker());
+    readonly #stopFollowingChoice = deviceChoice.subscribe(() => this.#selectSpeaker());
     #end: (why: ConnectionEnd) => void = () => undefined;
     #closed = false;
     #isSignalling = false;
@@ -100,7 +100,7 @@ export class MediaConnection implements CallConnection {
                 call.onMessage(topic, sender.identity, new TextDecoder().decode(bytes));
             })
             // LiveKit's client leaves a speaker that is unplugged, but does not return to it.
-            .on(RoomEvent.MediaDevicesChanged, () => deviceChoice.getSnapshot().speaker && this.#useSpeaker())
+            .on(RoomEvent.MediaDevicesChanged, () => deviceChoice.getSnapshot().speaker && this.#selectSpeaker())
             // The voice is negotiated while the media connection is being established.
             .once(RoomEvent.SignalConnected, () => {
                 this.#isSignalling = true;
@@ -158,7 +158,7 @@ export class MediaConnection implements CallConnection {
         this.room.disconnect().catch(logged("mediaConnection"));
     }
 
-    #useSpeaker(): void {
+    #selectSpeaker(): void {
         const use = (id: string): Promise<boolean> => this.room.switchActiveDevice("audiooutput", id);
 
         // Browsers that cannot change the speaker list none.
