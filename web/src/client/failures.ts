@@ -142,7 +142,20 @@ export function failureOf(errcode: unknown, retryAfterMs?: unknown, reason?: unk
     return new Failure(kind, typeof retryAfterMs === "number" ? Math.ceil(retryAfterMs / 1000) : null);
 }
 
-/** Converts any thrown value. Errors of the SDK have an `errcode`, and lost connections are TypeErrors. */
+/**
+ * How browsers word a mistake in the code. A lost connection is a TypeError too, but its wording can come from the
+ * operating system, in any language. So the mistakes are listed: in doubt, a request is tried again.
+ */
+const BUG_MESSAGES = [
+    /\b(undefined|null|constructor|iterable|BigInt|read-?only|private (field|member))\b/,
+    /is not an? (function|object|valid URL)|Invalid URL|(circular|cyclic) (structure|object)|empty array/,
+    /^(Cannot|can't) (read|set|access property|assign|convert|define|destructure|add property)/,
+    /^(Failed to (execute|construct)|Illegal invocation|Type error)|\bArgument \d/,
+];
+
+const isBug = (error: unknown): boolean => BUG_MESSAGES.some((wording) => wording.test((error as Error).message ?? ""));
+
+/** Converts any thrown value. Errors of the SDK have an `errcode`. */
 export function toFailure(error: unknown): Failure {
     if (error instanceof Failure) return error;
     const { errcode, data, name, httpStatus } = (error ?? {}) as {
@@ -155,7 +168,8 @@ export function toFailure(error: unknown): Failure {
     if (data?.["io.alphorn.calls_forbidden"]) return new Failure("calls-forbidden");
     if (data?.["io.alphorn.class"]) return new Failure("class-rule");
     if (errcode) return failureOf(errcode, data?.retry_after_ms, data?.["io.alphorn.reason"]);
-    if (name === "ConnectionError" || name === "TypeError" || name === "AbortError") return new Failure("offline");
+    if (name === "TypeError") return new Failure(isBug(error) ? "unknown" : "offline");
+    if (name === "ConnectionError" || name === "AbortError") return new Failure("offline");
     if (httpStatus === 502 || httpStatus === 503 || httpStatus === 504) return new Failure("offline");
     if (name === "QuotaExceededError") return new Failure("storage");
     return new Failure("unknown");

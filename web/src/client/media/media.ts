@@ -70,7 +70,7 @@ export class Media {
     }
 
     async #fetch(url: string, options?: RequestInit): Promise<Blob> {
-        if (!url) throw new TypeError("not an address of a file");
+        if (!url) throw new Error("not an address of a file");
         const response = await networkFetch(url, {
             headers: { Authorization: `Bearer ${this.client.getAccessToken()}` },
             ...options,

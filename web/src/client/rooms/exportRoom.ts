@@ -33,7 +33,7 @@ export interface ExportResult {
 
 export async function exportRoom(client: MatrixClient, roomId: string, order: ExportOptions): Promise<ExportResult> {
     const room = client.getRoom(roomId);
-    if (!room) throw new TypeError("not in this room");
+    if (!room) throw new Error("not in this room");
     await room.loadMembersIfNeeded().catch(logged("exportRoom", false));
     const { events, complete } = await readAll(client, roomId, order);
     const meta: ExportMeta = {
