@@ -1,82 +1,99 @@
-/** The help pages, loaded in the current language. */
-import { useEffect, useState } from "react";
-import { EmptyState } from "../../design/Empty.tsx";
+/** The help: an overview of all topics, one topic, or the wall sheet. */
+import { ChevronLeft, Printer } from "lucide-react";
+import { useEffect, useRef } from "react";
 import { Button } from "../../design/Button.tsx";
-import { shortcutsOpen } from "../quickSwitcher/quickSwitcherStore.ts";
+import { useServerData, wholeClient } from "../data/useServerData.ts";
+import { ErrorLine } from "../ErrorLine.tsx";
 import { Link } from "../Link.tsx";
+import { shortcutsOpen } from "../quickSwitcher/quickSwitcherStore.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
-import type { Section, Topic } from "./topic.ts";
+import { GROUPS, TOPIC_IDS, type TopicId, type Topics } from "./topic.ts";
+import { TopicPage } from "./TopicPage.tsx";
 import { topicsIn } from "./topics.ts";
+import { WallSheetPage } from "./WallSheet.tsx";
 import "./help.css";
 
-const PICTURES = import.meta.glob<string>("./pictures/*.jpg", { eager: true, query: "?url", import: "default" });
+const WALL_SHEET = "wall-sheet";
 
 export default function Help({ topic }: { topic?: string }) {
     const t = useTranslation();
     const language = useLanguage();
-    const [topics, setTopics] = useState<readonly Topic[]>([]);
+    const { value: topics, error } = useServerData(wholeClient, language, () => topicsIn(language));
+    const id = TOPIC_IDS.find((one) => one === topic);
+    const isOverview = !id && topic !== WALL_SHEET;
+
+    // The link that was followed is gone, so keyboards and screen readers continue at the top of the new page.
+    const page = useRef<HTMLDivElement>(null);
     useEffect(() => {
-        let here = true;
-        topicsIn(language).then(
-            (found) => here && setTopics(found),
-            () => undefined,
-        );
-        return () => {
-            here = false;
-        };
-    }, [language]);
-    const open = topics.find((one) => one.id === topic) ?? topics[0];
+        if (document.activeElement === document.body) page.current?.focus();
+    }, [topic]);
+
     return (
-        <div className="page help" data-region="room">
+        <div key={topic} ref={page} className="page help" tabIndex={-1} data-region="room">
             <header>
-                <h1>{t("shell.help")}</h1>
-            </header>
-            <div className="help-body">
-                <nav className="nav help-nav" aria-label={t("help.topics")}>
-                    {topics.map((one) => (
-                        <Link
-                            key={one.id}
-                            to={{ page: "help", topic: one.id }}
-                            aria-current={one === open ? "page" : undefined}
-                        >
-                            {one.title}
-                        </Link>
-                    ))}
-                </nav>
-                {open ? (
-                    <article className="help-page">
-                        <h2>{open.title}</h2>
-                        <p className="muted">{open.intro}</p>
-                        {open.sections.map((section) => (
-                            <Part key={section.heading} section={section} language={language} />
-                        ))}
-                        <footer className="row wrap">
-                            <Link className="btn" to={{ page: "settings", section: "phone" }}>
-                                {t("shell.addPhone")}
-                            </Link>
-                            <Button onClick={() => shortcutsOpen.set(true)}>{t("help.keys")}</Button>
-                        </footer>
-                    </article>
-                ) : (
-                    <EmptyState title={t("shell.help")} />
+                <h1 className="grow">{t("shell.help")}</h1>
+                {!isOverview && (
+                    <Link className="btn" to={{ page: "help" }}>
+                        <ChevronLeft className="i" aria-hidden="true" />
+                        {t("help.allTopics")}
+                    </Link>
                 )}
-            </div>
+            </header>
+            <ErrorLine error={error} />
+            {topics && isOverview && <Overview topics={topics} />}
+            {topics && topic === WALL_SHEET && <WallSheetPage />}
+            {topics && id && (
+                <div className="help-body">
+                    <TopicPage id={id} topic={topics[id]} />
+                    <Groups topics={topics} current={id} />
+                </div>
+            )}
         </div>
     );
 }
 
-function Part({ section, language }: { section: Section; language: string }) {
-    const { picture } = section;
-    const src =
-        picture &&
-        (PICTURES[`./pictures/${picture.name}.${language}.jpg`] ?? PICTURES[`./pictures/${picture.name}.en.jpg`]);
+function Overview({ topics }: { topics: Topics }) {
+    const t = useTranslation();
     return (
-        <section>
-            <h3>{section.heading}</h3>
-            {section.lines.map((line) => (
-                <p key={line}>{line}</p>
+        <div className="help-page">
+            <div className="row wrap">
+                <Link className="btn" to={{ page: "help", topic: WALL_SHEET }}>
+                    <Printer className="i" aria-hidden="true" />
+                    {t("help.sheet")}
+                </Link>
+                <Link className="btn" to={{ page: "settings", section: "phone" }}>
+                    {t("shell.addPhone")}
+                </Link>
+                <Button className="help-shortcuts" onClick={() => shortcutsOpen.set(true)}>
+                    {t("help.keys")}
+                </Button>
+            </div>
+            <Groups topics={topics} />
+        </div>
+    );
+}
+
+/** Links to the topics of all groups, or only of the group of `current`. */
+function Groups({ topics, current }: { topics: Topics; current?: TopicId }) {
+    const t = useTranslation();
+    const groups = GROUPS.filter(({ ids }) => !current || ids.some((id) => id === current));
+
+    return (
+        <nav className="help-groups" aria-label={t("help.topics")}>
+            {groups.map(({ title, ids }) => (
+                <section key={title} className="nav">
+                    <h2>{t(title)}</h2>
+                    {ids.map((id) => (
+                        <Link
+                            key={id}
+                            to={{ page: "help", topic: id }}
+                            aria-current={id === current ? "page" : undefined}
+                        >
+                            {topics[id].title}
+                        </Link>
+                    ))}
+                </section>
             ))}
-            {src && <img src={src} alt={picture.shows} width={900} height={560} loading="lazy" />}
-        </section>
+        </nav>
     );
 }
