@@ -68,6 +68,10 @@ pub(crate) struct Common {
 pub(crate) enum Command {
     /// Run the server.
     Serve(Serve),
+    /// Try Alphorn in a small hospital with simulated staff.
+    ///
+    /// It runs on loopback in a temporary folder, ignores your configuration and data, and deletes the folder when it ends.
+    Demo(alphorn_demo::DemoOptions),
     /// Set the name, address and first administrator of a new server.
     ///
     /// Without options, it prints the address of the setup page, which asks for the same.

@@ -58,6 +58,10 @@ pub(crate) fn run(cli: &Cli) -> anyhow::Result<()> {
         Command::Journal(command @ JournalCommand::Verify { from: Some(_), .. }) => {
             journal(&Config::default(), output, command)
         }
+        Command::Demo(options) => {
+            let has_settings = cli.common.config.is_some() || !cli.flags().is_empty();
+            alphorn_demo::run(options, has_settings, output.json)
+        }
         Command::Serve(_) => set_up_and_serve(cli),
         _ => administer(cli, output),
     }

@@ -136,6 +136,12 @@ const LAYERS: &[Layer] = &[
         may_use: &[&[MODEL, "alphorn-egress", "alphorn-archive-keys"]],
         never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
     },
+    // It starts the program, and is a client of its public API.
+    Layer {
+        package: "alphorn-demo",
+        may_use: &[&[MODEL, "alphorn-egress"]],
+        never: &[DATABASE, BROKER, CLIENT_API_TYPES],
+    },
     Layer { package: "alphorn-texts", may_use: &[], never: &[RUNTIME, HTTP, DATABASE, BROKER] },
     Layer {
         package: "alphorn-config",

@@ -5,7 +5,7 @@ use clap::{Command, CommandFactory as _, FromArgMatches as _};
 use super::Cli;
 
 pub(super) const GROUPS: [(&str, &[&str]); 6] = [
-    ("Daily work", &["serve", "setup", "doctor", "user", "alert", "backup", "restore", "upgrade"]),
+    ("Daily work", &["serve", "demo", "setup", "doctor", "user", "alert", "backup", "restore", "upgrade"]),
     ("People and rooms", &["group", "token", "role", "person", "room", "import", "export"]),
     ("Alerts", &["outage", "oncall", "incident", "source", "webhook", "cap", "watch"]),
     ("Records", &["audit", "hold", "class", "archive", "case", "journal", "approvals", "evidence"]),
