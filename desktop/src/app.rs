@@ -12,7 +12,7 @@ use sha2::{Digest as _, Sha256};
 
 use crate::{
     client::{Client, agents, now_ms},
-    model::{FOR_GOOD, Model, POSTPONEMENT, Pending},
+    model::{FOR_GOOD, Model, POSTPONEMENT, Pending, RequestKind},
     platform,
     protocol::{Failure, State},
     session::Watcher,
@@ -35,8 +35,7 @@ const RECEIPT_TIME: Duration = Duration::from_secs(600);
 
 enum Event {
     Synced(Result<State, Failure>),
-    /// The key of a request, its result, and the heading if it has failed.
-    Sent(String, Result<(), Failure>, &'static str),
+    Sent { key: String, kind: RequestKind, result: Result<(), Failure> },
 }
 
 pub struct App {
@@ -131,7 +130,8 @@ impl App {
             Ok(agents) => Arc::clone(self.client.insert(Arc::new(Client::new(agents, link)))),
             Err(cause) => return self.model.receive(Err(Failure::Refused(cause)), Instant::now()),
         };
-        let (events, works) = (self.events.0.clone(), Arc::clone(&self.player.works));
+        let events = self.events.0.clone();
+        let works = Arc::clone(&self.player.works);
         let can_show = Arc::clone(&self.session.can_show);
         let instance = self.instance.clone();
         let abilities = move || json!({ "can_sound": works.load(Relaxed), "can_show": can_show.load(Relaxed), "instance": instance });
@@ -161,7 +161,8 @@ impl App {
 
     /// Returns true if the view has changed.
     pub fn tick(&mut self) -> bool {
-        let (now, last_tick) = (Instant::now(), std::mem::replace(&mut self.last_tick, SystemTime::now()));
+        let now = Instant::now();
+        let last_tick = std::mem::replace(&mut self.last_tick, SystemTime::now());
         if last_tick.elapsed().is_ok_and(|gap| gap > SLEEP_GAP)
             && let Some(link) = self.link()
         {
@@ -200,29 +201,49 @@ impl App {
     fn handle(&mut self, event: Event, now: Instant) {
         match event {
             Event::Synced(result) => {
-                if let Some(mut link) = self
-                    .link()
-                    .filter(|link| result.is_ok() && self.saved_nodes.as_ref() != Some(&link.nodes))
-                {
-                    link.secret.retain(|_| !self.model.is_place);
-                    if let Err(error) = self.folder.save(&link) {
-                        self.model.notice = Some((self.model.texts.not_saved, error.to_string()));
-                    }
-                    self.saved_nodes = Some(link.nodes);
+                if result.is_ok() {
+                    self.save_link();
                 }
                 self.model.receive(result, now);
             }
-            Event::Sent(key, result, heading) => {
-                self.model.pending.retain(|pending| pending.key != key);
-                let cause = match result {
-                    Ok(()) => return self.model.is_window_open |= heading == self.model.texts.help_failed,
-                    Err(Failure::Unpaired) => self.model.texts.unpaired.to_owned(),
-                    Err(Failure::Refused(cause) | Failure::Unreachable(cause)) => cause,
-                };
-                self.model.hidden.insert(key, now + POSTPONEMENT);
-                self.model.notice = Some((heading, cause));
-            }
+            Event::Sent { key, kind, result } => self.finish_request(key, kind, result, now),
         }
+    }
+
+    /// Saves the link if it is new, or if its nodes have changed.
+    fn save_link(&mut self) {
+        let Some(mut link) = self.link() else { return };
+        if self.saved_nodes.as_ref() == Some(&link.nodes) {
+            return;
+        }
+
+        // The key of a place belongs to the machine's settings, and must not be copied to a user's folder.
+        if self.model.is_place {
+            link.secret.clear();
+        }
+
+        if let Err(error) = self.folder.save(&link) {
+            self.model.notice = Some((self.model.texts.not_saved, error.to_string()));
+        }
+        self.saved_nodes = Some(link.nodes);
+    }
+
+    fn finish_request(&mut self, key: String, kind: RequestKind, result: Result<(), Failure>, now: Instant) {
+        self.model.pending.retain(|pending| pending.key != key);
+
+        let Err(failure) = result else {
+            if kind == RequestKind::CallForHelp {
+                self.open_window();
+            }
+            return;
+        };
+
+        let cause = match failure {
+            Failure::Unpaired => self.model.texts.unpaired.to_owned(),
+            Failure::Refused(cause) | Failure::Unreachable(cause) => cause,
+        };
+        self.model.hidden.insert(key, now + POSTPONEMENT);
+        self.model.notice = Some((kind.failure_heading(self.model.texts), cause));
     }
 
     /// Nobody may be in front of the screen, so an alert never counts as seen. Behind a lock, it has not even arrived.
@@ -231,8 +252,8 @@ impl App {
             return;
         }
 
-        let (alerts, can_sound) =
-            (self.model.state.as_ref().map_or(&[][..], |state| &state.alerts), self.model.can_sound);
+        let alerts = self.model.state.as_ref().map_or(&[][..], |state| &state.alerts);
+        let can_sound = self.model.can_sound;
         self.receipts.retain(|id, _| alerts.iter().any(|alert| alert.id == *id));
         for alert in alerts.iter().filter(|alert| !alert.withdrawn) {
             if self.receipts.insert(alert.id.clone(), can_sound) != Some(can_sound) {
@@ -253,22 +274,19 @@ impl App {
         time_max: Duration,
         done: impl FnOnce(Result<(), Failure>) + Send + 'static,
     ) {
-        let (client, start) = (self.client.clone(), SystemTime::now());
+        let client = self.client.clone();
+        let start = SystemTime::now();
         let is_wanted = move || start.elapsed().unwrap_or_default() < time_max;
         thread::spawn(move || {
             done(client.map_or(Err(Failure::Unpaired), |client| client.send(&path, &body, is_wanted)))
         });
     }
 
-    /// Returns what reports the result of a request that the user is told about if it is late or fails.
-    fn track(
-        &mut self,
-        key: String,
-        [warning, failed]: [&'static str; 2],
-    ) -> impl FnOnce(Result<(), Failure>) + use<> {
-        self.model.pending.push(Pending { key: key.clone(), since: Instant::now(), warning });
+    /// Registers a request, so that the user is warned if it is late or fails. Returns the callback for its result.
+    fn track(&mut self, key: String, kind: RequestKind) -> impl FnOnce(Result<(), Failure>) + use<> {
+        self.model.pending.push(Pending { key: key.clone(), since: Instant::now(), kind });
         let events = self.events.0.clone();
-        move |result| drop(events.send(Event::Sent(key, result, failed)))
+        move |result| drop(events.send(Event::Sent { key, kind, result }))
     }
 
     pub fn close_window(&mut self) {
@@ -281,12 +299,12 @@ impl App {
 
     /// `field` is what stands in the view's field.
     pub fn press(&mut self, index: usize, field: &str) {
-        let (now, texts) = (Instant::now(), self.model.texts);
+        let now = Instant::now();
         match self.shown.press(index, now) {
             Some(Action::Answer { alert, choice })
                 if self.model.hidden.insert(alert.clone(), now + FOR_GOOD).is_none() =>
             {
-                let done = self.track(alert.clone(), [texts.answer_waits, texts.answer_failed]);
+                let done = self.track(alert.clone(), RequestKind::Answer);
                 self.send(
                     format!("answers/{}", encode(&alert)),
                     json!({ "choice": choice }),
@@ -295,10 +313,10 @@ impl App {
                 );
             }
             Some(Action::CallForHelp)
-                if self.model.pending.iter().all(|pending| pending.warning != texts.help_waits) =>
+                if self.model.pending.iter().all(|pending| pending.kind != RequestKind::CallForHelp) =>
             {
                 let id = format!("{:?}", SystemTime::now());
-                let done = self.track(id.clone(), [texts.help_waits, texts.help_failed]);
+                let done = self.track(id.clone(), RequestKind::CallForHelp);
                 self.send("help".to_owned(), json!({ "transaction_id": id }), HELP_TIME, done);
             }
             Some(Action::Postpone(key)) => drop(self.model.hidden.insert(key, now + POSTPONEMENT)),
@@ -334,16 +352,21 @@ impl App {
         else {
             return;
         };
+
         let mut bytes = [0; 32];
         if let Err(error) = getrandom::fill(&mut bytes) {
-            return self.model.notice = Some((self.model.texts.not_saved, error.to_string()));
+            self.model.notice = Some((self.model.texts.not_saved, error.to_string()));
+            return;
         }
-        let (secret, hash) = (hex(&bytes), hex(&Sha256::digest(hex(&bytes))));
+        let secret = hex(&bytes);
+        let hash = hex(&Sha256::digest(&secret));
         let name = std::env::var("COMPUTERNAME")
             .or_else(|_| std::fs::read_to_string("/proc/sys/kernel/hostname"))
             .unwrap_or_default();
-        (self.model.code, self.model.is_window_open, self.saved_nodes) =
-            (Some(format!("{hash:.6}").to_uppercase()), true, None);
+
+        self.model.code = Some(format!("{hash:.6}").to_uppercase());
+        self.model.is_window_open = true;
+        self.saved_nodes = None;
         self.connect(Link { server, secret, nodes: Vec::new() });
         self.browse(&format!("alerts/computers/{hash}{}", encode(name.trim())));
     }

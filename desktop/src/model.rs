@@ -24,11 +24,34 @@ pub const FOR_GOOD: Duration = Duration::from_secs(31 * 86_400);
 const OUTAGE_PATIENCE: Duration = Duration::from_secs(60);
 const REQUEST_PATIENCE: Duration = Duration::from_secs(2);
 
+/// What the user has sent to the server.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum RequestKind {
+    Answer,
+    CallForHelp,
+}
+
+impl RequestKind {
+    const fn late_heading(self, texts: &Texts) -> &'static str {
+        match self {
+            Self::Answer => texts.answer_waits,
+            Self::CallForHelp => texts.help_waits,
+        }
+    }
+
+    pub const fn failure_heading(self, texts: &Texts) -> &'static str {
+        match self {
+            Self::Answer => texts.answer_failed,
+            Self::CallForHelp => texts.help_failed,
+        }
+    }
+}
+
 /// A request of the user that the server has not confirmed yet.
 pub struct Pending {
     pub key: String,
     pub since: Instant,
-    pub warning: &'static str,
+    pub kind: RequestKind,
 }
 
 pub struct Model {
@@ -187,7 +210,9 @@ impl Model {
 
     fn problem_view(&self, now: Instant) -> Option<View> {
         let late = self.pending.iter().find(|pending| now - pending.since > REQUEST_PATIENCE);
-        let (heading, text) = self.notice.clone().or(late.map(|pending| (pending.warning, String::new())))?;
+        let warning = late.map(|pending| (pending.kind.late_heading(self.texts), String::new()));
+        let (heading, text) = self.notice.clone().or(warning)?;
+
         let buttons = vec![(self.texts.close.to_owned(), Action::Close)];
         Some(View {
             colour: Colour::Urgent,

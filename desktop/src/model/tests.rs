@@ -153,3 +153,17 @@ fn on_a_clinical_display_a_critical_alert_is_small_but_still_goes_before_a_call(
     assert!(view.is_some_and(|view| view.heading == "Fire" && !view.covers_screen));
     assert_eq!(sound, Some(Sound::Siren));
 }
+
+#[test]
+fn the_warning_about_a_late_request_says_what_was_sent() {
+    let texts = for_locale("en");
+    for (kind, heading) in
+        [(RequestKind::Answer, texts.answer_waits), (RequestKind::CallForHelp, texts.help_waits)]
+    {
+        let (mut model, now) = model();
+        model.receive(state(&[]), now);
+        model.pending.push(Pending { key: "1".to_owned(), since: now, kind });
+
+        assert_eq!(model.decide(now + REQUEST_PATIENCE + SECOND).0.unwrap().heading, heading);
+    }
+}
