@@ -113,7 +113,7 @@ fn print_sign_in(hospital: &Hospital, servers: &Servers, as_json: bool) -> Resul
         format!(
             "\nHochmatt Hospital is open. Sign in with a browser on this computer, and follow the tour:\n\n  \
              Address   {tour}\n  Username  {VISITOR}\n  Password  {password}\n\n\
-             You can close the dialog that offers to set up your device.\n\
+             Close the welcome dialog: your profile is already set up.\n\
              All other staff are simulated. Ctrl-C ends the demo and deletes {folder}."
         )
     };
