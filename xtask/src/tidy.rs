@@ -58,27 +58,29 @@ pub(crate) fn run(checkout: &Checkout) -> Result<bool> {
 
 /// Checks all rules for files of the checkout.
 fn check_files(checkout: &Checkout, files: &[PathBuf]) -> Result<Vec<Finding>> {
-    let mut findings = names::check(files);
-    let (mut manifests, mut rust_sources) = (Vec::new(), Vec::new());
+    let mut texts = documents::Texts::new();
     for file in files {
-        let Some(text) = checkout.text(file)? else { continue };
-        findings.extend(sources::check(file, &text));
-        if file.extension().is_some_and(|extension| extension == "md") {
-            findings.extend(documents::check(file, &text, files));
-        }
-        if documents::INDEXES.iter().any(|index| file == Path::new(index)) {
-            findings.extend(documents::check_index(file, &text, files));
-        }
+        texts.extend(checkout.text(file)?.map(|text| (file.clone(), text)));
+    }
+
+    let mut findings = names::check(files);
+    findings.extend(documents::check(&texts, files));
+
+    let mut manifests = Vec::new();
+    let mut rust_sources = Vec::new();
+    for (file, text) in texts {
+        findings.extend(sources::check(&file, &text));
         if file.file_name().is_some_and(|name| name == "Cargo.toml") {
-            match manifests::Manifest::parse(file, &text) {
+            match manifests::Manifest::parse(&file, &text) {
                 Ok(manifest) => manifests.push(manifest),
-                Err(message) => findings.push(Finding::in_file(file, message)),
+                Err(message) => findings.push(Finding::in_file(&file, message)),
             }
         }
         if file.extension().is_some_and(|extension| extension == "rs") {
-            rust_sources.push((file.clone(), text));
+            rust_sources.push((file, text));
         }
     }
+
     findings.extend(manifests::check(&manifests));
     findings.extend(layers::check(&manifests));
     findings.extend(circles::check(&rust_sources));

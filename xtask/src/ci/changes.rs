@@ -29,6 +29,19 @@ const GUARD: &str = "upgrade_server::released_";
 
 const MANUAL: &str = "follow_the_manual::";
 
+/// The pages that other tests than those of the manual compare with the program, or follow.
+const TESTED_PAGES: [&str; 7] = [
+    "docs/install/own-nats.md",
+    "docs/operate/backup-keys.md",
+    "docs/operate/restore.md",
+    "docs/operate/runbooks/",
+    "docs/records/set-up-supervision.md",
+    "docs/reference/configuration.md",
+    "docs/reference/register.md",
+];
+
+const FOR_CONTRIBUTORS: [&str; 2] = ["docs/contributors/", "docs/decisions/"];
+
 const ALWAYS: [&str; 3] = ["format", "tidy", "scripts"];
 const FOR_RUST: [&str; 5] = ["nats", "clippy", "unit", "programs", "capabilities"];
 const FOR_MANUAL: [&str; 2] = ["nats", "capabilities"];
@@ -48,12 +61,14 @@ fn effects(file: &str) -> Option<(&'static [&'static str], Vec<String>)> {
         let filters = modules.split(' ').map(|module| format!("{module}::"));
         return Some((&FOR_RUST, filters.chain([GUARD.to_owned()]).collect()));
     }
+
+    let is_in = |paths: &[&str]| paths.iter().any(|path| file.starts_with(path));
     let is_text = file.ends_with(".md") && !file.starts_with("crates/");
     match file.split('/').next()? {
-        // Tests compare some pages with the program.
-        "docs" if ["configuration", "register", "runbooks"].iter().any(|page| file.contains(page)) => None,
+        "docs" if is_in(&TESTED_PAGES) => None,
+        "docs" if is_in(&["docs/images/"]) => Some((&FOR_WEB, Vec::new())),
         // A test runs the commands of the manual.
-        "docs" if is_text && file.matches('/').count() == 1 => Some((&FOR_MANUAL, vec![MANUAL.to_owned()])),
+        "docs" if is_text && !is_in(&FOR_CONTRIBUTORS) => Some((&FOR_MANUAL, vec![MANUAL.to_owned()])),
         _ if is_text => Some((&[], Vec::new())),
         "web" => Some((&FOR_WEB, Vec::new())),
         _ => None,
@@ -90,15 +105,15 @@ mod tests {
     #[test]
     fn a_change_selects_the_steps_that_it_can_affect() {
         assert_eq!(names(&["README.md", "docs/decisions/index.md"]), ALWAYS);
-        assert_eq!(names(&["web/src/main.tsx"]), [ALWAYS, FOR_WEB].concat());
-        let steps = selected(&["crates/federation/federation/src/rooms.rs", "docs/federation.md"]);
+        assert_eq!(names(&["web/src/main.tsx", "docs/images/room.webp"]), [ALWAYS, FOR_WEB].concat());
+        let steps = selected(&["crates/federation/federation/src/rooms.rs", "docs/operate/sites/index.md"]);
         let capabilities = steps.iter().find(|step| step.name == "capabilities").unwrap();
         assert_eq!(capabilities.filters, ["federation::", MANUAL, GUARD]);
     }
 
     #[test]
     fn the_core_and_unknown_files_affect_everything() {
-        for file in ["crates/core/model/src/lib.rs", "Cargo.lock", "docs/configuration.md", "new/file"] {
+        for file in ["crates/core/model/src/lib.rs", "Cargo.lock", "docs/operate/restore.md", "new/file"] {
             let steps = selected(&["crates/alerts/alerts/src/lib.rs", file]);
             assert!(
                 steps.len() == full().len() && steps.iter().all(|step| step.filters.is_empty()),
@@ -108,8 +123,12 @@ mod tests {
     }
 
     #[test]
-    fn the_table_names_folders_and_tests_that_exist() {
+    fn the_tables_name_pages_folders_and_tests_that_exist() {
         let checkout = Checkout::find().unwrap();
+        for page in TESTED_PAGES {
+            assert!(checkout.root().join(page).exists(), "{page}");
+        }
+
         for (folder, modules) in CAPABILITIES {
             assert!(checkout.root().join(folder).is_dir(), "{folder}");
             for module in modules.split(' ') {

@@ -1,5 +1,12 @@
-//! Paths and links in documents must exist, and the index must link to all documents.
+//! Paths, links and anchors in documents must exist, as must the pages that the program names. Each page in `docs/`
+//! must be in an index, except for redirect pages, which only say where a page and its sections have moved.
 
+mod addresses;
+mod markdown;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
 
 use super::Finding;
@@ -7,60 +14,111 @@ use super::Finding;
 /// File extensions by which a name without a folder is recognised as a path.
 const PATH_EXTENSIONS: &[&str] = &["md", "rs", "sh", "toml"];
 
-/// Checks paths in `` `backticks` `` and the targets of links.
-pub(super) fn check(file: &Path, text: &str, files: &[PathBuf]) -> Vec<Finding> {
+/// The content of each text file.
+pub(super) type Texts = BTreeMap<PathBuf, String>;
+
+/// Checks all texts. `files` must be sorted, and includes those that are not text.
+pub(super) fn check(texts: &Texts, files: &[PathBuf]) -> Vec<Finding> {
+    let targets = Targets::new(texts, files);
+
     let mut findings = Vec::new();
-    let mut in_code_block = false;
-    for (index, line) in text.lines().enumerate() {
-        if line.trim_start().starts_with("```") {
-            in_code_block = !in_code_block;
-            continue;
-        }
-        if in_code_block {
-            continue;
-        }
-        for named in in_backticks(line).filter(|named| is_path(named, files)) {
-            if !exists(Path::new(named), files) && !exists(&resolve(file, named), files) {
-                findings.push(Finding::at(file, index + 1, format!("`{named}` does not exist")));
-            }
-        }
-        for target in link_targets(line) {
-            let path = target.split('#').next().unwrap_or_default();
-            let is_external = path.is_empty() || path.contains("://") || path.starts_with("mailto:");
-            if !is_external && !exists(&resolve(file, path), files) {
-                findings.push(Finding::at(file, index + 1, format!("the link target {path} does not exist")));
-            }
+    for (file, text) in texts {
+        if is_document(file) {
+            findings.extend(check_document(file, text, &targets));
+            findings.extend(check_listed(file, text, texts));
+        } else {
+            findings.extend(check_addresses(file, text, &targets));
         }
     }
     findings
 }
 
-/// The indexes of the documents in their folders.
-pub(super) const INDEXES: [&str; 2] = ["docs/index.md", "docs/decisions/index.md"];
+/// Everything to which a link can lead.
+struct Targets<'a> {
+    files: &'a [PathBuf],
+    anchors: BTreeMap<&'a Path, BTreeSet<String>>,
+}
 
-/// Checks that an index links to all documents in its folder.
-pub(super) fn check_index(path: &Path, index: &str, files: &[PathBuf]) -> Vec<Finding> {
-    let targets: Vec<PathBuf> =
-        index.lines().flat_map(link_targets).map(|target| resolve(path, target)).collect();
-    let pages = files.iter().filter(|file| {
-        file.parent() == path.parent()
-            && file.extension().is_some_and(|ending| ending == "md")
-            && *file != path
-    });
-    pages
-        .filter(|page| !targets.contains(page))
-        .map(|page| Finding::in_file(page, format!("{} does not link to this page", path.display())))
+impl<'a> Targets<'a> {
+    fn new(texts: &'a Texts, files: &'a [PathBuf]) -> Self {
+        let documents = texts.iter().filter(|(file, _)| is_document(file));
+        let anchors = documents.map(|(file, text)| {
+            // A redirect page that lists no sections has those of the new page.
+            let moved_whole = markdown::moved_to(text).filter(|_| !text.contains("<a id="));
+            let new_text = moved_whole.and_then(|target| texts.get(&linked_file(file, target)));
+            (file.as_path(), markdown::anchors(new_text.unwrap_or(text)))
+        });
+        Self { files, anchors: anchors.collect() }
+    }
+
+    /// Says what is wrong with a link in a document.
+    fn fault(&self, document: &Path, target: &str) -> Option<String> {
+        let file = linked_file(document, target);
+        if !is_file_or_folder(&file, self.files) {
+            return Some(format!("the link target {} does not exist", file.display()));
+        }
+
+        let (_, anchor) = target.split_once('#')?;
+        let is_missing = !self.anchors.get(file.as_path())?.contains(anchor);
+        is_missing.then(|| format!("{} has no anchor #{anchor}", file.display()))
+    }
+}
+
+/// Checks paths in `` `backticks` `` and the targets of links.
+fn check_document(file: &Path, text: &str, targets: &Targets<'_>) -> Vec<Finding> {
+    let files = targets.files;
+    let mut findings = Vec::new();
+    for (number, line) in markdown::prose(text) {
+        for named in markdown::in_backticks(line).filter(|named| is_path(named, files)) {
+            if !exists(Path::new(named), files) && !exists(&resolve(file, named), files) {
+                findings.push(Finding::at(file, number, format!("`{named}` does not exist")));
+            }
+        }
+
+        let faults = markdown::link_targets(line).filter_map(|target| targets.fault(file, target));
+        findings.extend(faults.map(|fault| Finding::at(file, number, fault)));
+    }
+    findings
+}
+
+/// Checks that the nearest index above a page links to it.
+fn check_listed(page: &Path, text: &str, texts: &Texts) -> Option<Finding> {
+    if !page.starts_with("docs") || markdown::moved_to(text).is_some() {
+        return None;
+    }
+
+    let indexes = page.ancestors().skip(1).map(|folder| folder.join("index.md"));
+    let (index, links) =
+        indexes.filter(|index| index != page).find_map(|index| texts.get_key_value(&index))?;
+
+    let is_listed = markdown::link_targets(links).any(|target| linked_file(index, target) == page);
+    (!is_listed).then(|| Finding::in_file(page, format!("{} does not link to this page", index.display())))
+}
+
+/// Checks the pages of the manual that a source file names.
+fn check_addresses(file: &Path, text: &str, targets: &Targets<'_>) -> Vec<Finding> {
+    let manual = Path::new("docs/index.md");
+    addresses::named_in(file, text)
+        .into_iter()
+        .filter_map(|(number, address)| Some(Finding::at(file, number, targets.fault(manual, address)?)))
         .collect()
 }
 
-/// Returns the texts between backticks in a line.
-fn in_backticks(line: &str) -> impl Iterator<Item = &str> {
-    line.split('`').skip(1).step_by(2)
+fn is_document(file: &Path) -> bool {
+    file.extension().is_some_and(|extension| extension == "md")
 }
 
-/// Returns the targets of `[text](target)` in a line.
-fn link_targets(line: &str) -> impl Iterator<Item = &str> {
-    line.split("](").skip(1).filter_map(|rest| rest.split_once(')')).map(|(target, _)| target)
+fn is_file_or_folder(path: &Path, sorted_files: &[PathBuf]) -> bool {
+    let position = sorted_files.partition_point(|file| file.as_path() < path);
+    sorted_files.get(position).is_some_and(|file| file.starts_with(path))
+}
+
+/// Returns the file to which a link in a document leads.
+fn linked_file(document: &Path, target: &str) -> PathBuf {
+    match target.split('#').next().unwrap_or_default() {
+        "" => document.to_owned(),
+        path => resolve(document, path),
+    }
 }
 
 /// Returns true if `named` is a path in the checkout: it starts with one of its folders, or has one of
@@ -73,7 +131,7 @@ fn is_path(named: &str, files: &[PathBuf]) -> bool {
     let path = Path::new(named);
     let mut components = path.components();
     match (components.next(), components.next()) {
-        (Some(Component::Normal(first)), Some(_)) => files.iter().any(|file| file.starts_with(first)),
+        (Some(Component::Normal(first)), Some(_)) => is_file_or_folder(Path::new(first), files),
         _ => path
             .extension()
             .and_then(|ending| ending.to_str())
@@ -84,7 +142,7 @@ fn is_path(named: &str, files: &[PathBuf]) -> bool {
 /// Returns true if `path` is a file, a folder, or the name of any file.
 fn exists(path: &Path, files: &[PathBuf]) -> bool {
     let path = path.strip_prefix(".").unwrap_or(path);
-    files.iter().any(|file| file.starts_with(path))
+    is_file_or_folder(path, files)
         || (path.components().count() == 1 && files.iter().any(|file| file.file_name() == path.file_name()))
 }
 
@@ -101,54 +159,4 @@ fn resolve(document: &Path, named: &str) -> PathBuf {
         }
     }
     path
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn findings(document: &str, text: &str) -> usize {
-        let files = ["README.md", "docs/index.md", "docs/decisions/0001-a.md", "crates/alphorn/src/main.rs"];
-        check(Path::new(document), text, &files.map(PathBuf::from)).len()
-    }
-
-    #[test]
-    fn named_files_and_folders_must_exist() {
-        assert_eq!(
-            findings("README.md", "See `crates/alphorn/src/main.rs`, `crates/alphorn/`, `./data`."),
-            0
-        );
-        assert_eq!(findings("README.md", "See `crates/alphorn/src/gone.rs` and `docs/gone/`."), 2);
-        assert_eq!(findings("README.md", "See `main.rs`, not `gone.rs`."), 1);
-    }
-
-    #[test]
-    fn paths_can_be_relative_to_the_document() {
-        assert_eq!(findings("docs/index.md", "See `decisions/0001-a.md`."), 0);
-        assert_eq!(
-            findings("docs/index.md", "See [one](decisions/0001-a.md#why) and [back](../README.md)."),
-            0
-        );
-        assert_eq!(findings("docs/index.md", "See [two](decisions/0002-b.md)."), 1);
-    }
-
-    #[test]
-    fn the_index_must_link_to_all_documents() {
-        let files =
-            ["docs/index.md", "docs/a.md", "docs/decisions/0001-b.md", "README.md"].map(PathBuf::from);
-        assert_eq!(check_index(Path::new(INDEXES[0]), "[a](a.md)", &files), []);
-        assert_eq!(check_index(Path::new(INDEXES[1]), "[a](../a.md)", &files).len(), 1);
-    }
-
-    #[test]
-    fn other_texts_and_external_links_are_ignored() {
-        let text = "`GET /_matrix/client/versions`, `/health`, `rooms/{id}`, `cargo test`, `m.room.message`, \
-                    `docs/<name>.md`, [spec](https://spec.matrix.org/v1.19/), [below](#below)";
-        assert_eq!(findings("README.md", text), 0);
-    }
-
-    #[test]
-    fn code_blocks_are_ignored() {
-        assert_eq!(findings("README.md", "```\n`docs/gone.md`\n```\n`docs/gone.md`"), 1);
-    }
 }
