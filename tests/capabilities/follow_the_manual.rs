@@ -99,58 +99,95 @@ fn the_manual_names_only_commands_and_flags_that_exist() {
     assert_eq!(Vec::from_iter(unknown.iter().filter(|words| !has_command(words))), [""; 0]);
 }
 
-/// Runs the blocks of a page in their order, on a new server with four people. Returns their number.
-async fn follow(page: &Path) -> usize {
+/// The home folder of a reader, with the settings and data of a server.
+struct Home {
+    folder: tempfile::TempDir,
+    /// Only supplies the program, an address and a client.
+    unstarted: Server,
+}
+
+impl Home {
+    fn new() -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        let unstarted = Server::builder().standalone().prepare().unwrap();
+
+        let settings = format!(
+            "listeners = [{{ address = '{}', tls = false }}]\n\
+             calls.listen = '127.0.0.1:0'\n\
+             passwords = {{ memory_kib = 64, iterations = 1 }}",
+            unstarted.address()
+        );
+        std::fs::write(folder.path().join("test.toml"), settings).unwrap();
+        Self { folder, unstarted }
+    }
+
+    fn shell(&self, script: &str) -> Command {
+        let home = self.folder.path();
+        let programs = self.unstarted.binary().parent().unwrap();
+
+        let mut command = Command::new("sh");
+        command.args(["-ec", script]).current_dir(home).stdin(Stdio::null()).env_clear();
+        command.env("PATH", format!("{}:/usr/bin:/bin", programs.display())).env("HOME", home);
+        command.env("ALPHORN_CONFIG", home.join("test.toml")).env("ALPHORN_DATA_DIR", home.join("data"));
+        command
+    }
+
+    /// If the script fails, the error contains it and its messages.
+    async fn run(&self, script: &str) -> Result<(), String> {
+        let output =
+            tokio::process::Command::from(self.shell(script)).kill_on_drop(true).output().await.unwrap();
+        if output.status.success() {
+            return Ok(());
+        }
+        Err(format!("{script}\n{}", String::from_utf8_lossy(&output.stderr)))
+    }
+
+    async fn serve(&self) -> Process {
+        let mut command = self.shell("exec alphorn serve");
+        let server = Process::spawn(command.stdout(Stdio::null()).stderr(Stdio::null())).unwrap();
+
+        let end = Instant::now() + Duration::from_secs(60);
+        while !self.unstarted.client().get(None, "/ready").await.is_ok_and(|response| response.status == 200)
+        {
+            assert!(Instant::now() < end, "the server does not start");
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+        server
+    }
+}
+
+/// Runs the blocks of a page in their order, on a copy of the `prepared` server. Returns their number.
+async fn follow(page: &Path, prepared: &Home) -> Result<usize, String> {
     let text = std::fs::read_to_string(page).unwrap();
     let blocks: Vec<_> = text.split("```sh\n").skip(1).filter_map(|rest| rest.split("```").next()).collect();
     if blocks.is_empty() {
-        return 0;
+        return Ok(0);
     }
 
-    let home = tempfile::tempdir().unwrap();
-    let unused = Server::builder().standalone().prepare().unwrap();
-    let settings = format!(
-        "listeners = [{{ address = '{}', tls = false }}]\ncalls.listen = '127.0.0.1:0'\npasswords = {{ memory_kib = 64, iterations = 1 }}",
-        unused.address()
-    );
-    std::fs::write(home.path().join("test.toml"), settings).unwrap();
+    let home = Home::new();
+    home.run(&format!("cp -Rp '{}/data' data", prepared.folder.path().display())).await?;
+    let _server = home.serve().await;
 
-    let shell = |script: &str| {
-        let mut command = Command::new("sh");
-        command.args(["-ec", script]).current_dir(home.path()).stdin(Stdio::null()).env_clear();
-        command.env("PATH", format!("{}:/usr/bin:/bin", unused.binary().parent().unwrap().display()));
-        command.env("HOME", home.path()).env("ALPHORN_CONFIG", home.path().join("test.toml"));
-        command.env("ALPHORN_DATA_DIR", home.path().join("data"));
-        command
-    };
-    let run = async |script: &str| {
-        let output = tokio::process::Command::from(shell(script)).kill_on_drop(true).output().await.unwrap();
-        let errors = String::from_utf8_lossy(&output.stderr);
-        assert!(output.status.success(), "{}:\n{script}\n{errors}", page.display());
-    };
-
-    run("alphorn setup --server-name example.org --admin anna --generate").await;
-    let _server =
-        Process::spawn(shell("exec alphorn serve").stdout(Stdio::null()).stderr(Stdio::null())).unwrap();
-    let end = Instant::now() + Duration::from_secs(60);
-    while !unused.client().get(None, "/ready").await.is_ok_and(|response| response.status == 200) {
-        assert!(Instant::now() < end, "the server does not start");
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
-
-    run("for name in ben carla dario; do alphorn user add $name --generate; done").await;
     for block in &blocks {
-        run(block).await;
+        home.run(block).await.map_err(|error| format!("{}:\n{error}", page.display()))?;
     }
-    blocks.len()
+    Ok(blocks.len())
 }
 
 #[tokio::test]
 async fn the_commands_of_the_manual_work_in_their_order() {
+    // This takes longer than the commands of most pages, so it is done once.
+    let prepared = Home::new();
+    prepared.run("alphorn setup --server-name example.org --admin anna --generate").await.unwrap();
+    prepared.run("for name in ben carla dario; do alphorn user add $name --generate; done").await.unwrap();
+
     let mut pages = pages_below(&Path::new(ROOT).join("docs"));
     pages.retain(|page| !FOLLOWED_ELSEWHERE.iter().any(|name| page.ends_with(name)));
+    let followed = stream::iter(&pages).map(|page| follow(page, &prepared));
+    let results: Vec<_> = followed.buffer_unordered(CONCURRENT_PAGES).collect().await;
 
-    let followed = stream::iter(&pages).map(|page| follow(page)).buffer_unordered(CONCURRENT_PAGES);
-    let blocks: usize = followed.collect::<Vec<_>>().await.iter().sum();
+    let blocks: usize = results.iter().flatten().sum();
+    let failures: Vec<_> = results.into_iter().filter_map(Result::err).collect();
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
     assert!(blocks > 50, "{blocks}");
 }
