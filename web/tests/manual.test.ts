@@ -110,11 +110,11 @@ describe("a search", () => {
         ]);
     });
 
-    test("lists a task once, before the reference", () => {
+    test("lists a task once, from its top, and before the reference", () => {
         const sections = [
             { id: "/reference/restores/a", page: "Restores", heading: "Restores", text: "A restore restores." },
             { id: "/operate/restore/a", page: "Restore a backup", heading: "Restore a backup", text: "" },
-            { id: "/operate/restore/b", page: "Restore a backup", heading: "If it fails", text: "" },
+            { id: "/operate/restore/b", page: "Restore a backup", heading: "Restore data", text: "Restore." },
         ];
 
         expect(found(sections, "restore")).toEqual(["/operate/restore/a", "/reference/restores/a"]);

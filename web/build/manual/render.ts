@@ -18,8 +18,6 @@ const ESCAPED_TAG = /&#60;(\/a|br)&#62;/g;
 /** Generated pages name other pages as the program does in a terminal. */
 const GENERATED = "<!-- Generated";
 const NAMED_PAGE = /(?<= )docs\/[\w/-]+\.md(#[\w-]+)?/g;
-/** A translation has its language as a folder, or at the end of its name. */
-const TRANSLATION = /^docs\/staff\b.*[/.-](de|fr|it)[/.]/;
 
 const escapeHtml = (text: string): string => text.replace(/[&<>"]/g, (letter) => `&#${letter.charCodeAt(0)};`);
 
@@ -100,5 +98,5 @@ export function renderPage(path: string, markdown: string, context: RenderContex
     const toLink = (named: string): string => `[${named}](${posix.relative(posix.dirname(path), named)})`;
     const linked = markdown.includes(GENERATED) ? markdown.replace(NAMED_PAGE, toLink) : markdown;
     const html = new Marked({ renderer }).parse(linked, { async: false });
-    return { name, title: title ?? name, language: TRANSLATION.exec(path)?.[1] ?? "en", html };
+    return { name, title: title ?? name, html };
 }

@@ -46,10 +46,9 @@ function showNotFound(address: string): void {
     show(title, element("h1", title), advice, results(manual, address.replaceAll("-", " ")));
 }
 
-function articleOf({ html, language }: ManualPage): HTMLElement {
+function articleOf({ html }: ManualPage): HTMLElement {
     const article = element("article", ...parse(html));
-    article.lang = language;
-    if (language === "en") addOutline(article);
+    addOutline(article);
 
     // Keyboards have to reach what scrolls sideways.
     for (const wide of article.querySelectorAll<HTMLElement>("pre, table")) wide.tabIndex = 0;

@@ -12,7 +12,6 @@ export function contents({ pages, chapters }: Manual, current: string): HTMLElem
         if (!page) return [];
 
         const created = link(`/${name}`, label ?? page.title);
-        if (!label) created.lang = page.language;
         if (name === current) created.setAttribute("aria-current", "page");
         return [created];
     };

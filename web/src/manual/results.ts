@@ -17,12 +17,19 @@ function sectionsOf({ title, html }: ManualPage): Section[] {
     return found;
 }
 
-export function results({ pages, chapters }: Manual, query: string): HTMLUListElement {
-    sections ??= pages.flatMap(sectionsOf);
+/** Equally good results keep the order of the contents, in which the usual tasks come first. */
+function readSections({ pages, chapters }: Manual): Section[] {
+    const listed = chapters.flatMap(({ groups }) => groups).flatMap((group) => group.pages);
+    const ordered = listed.flatMap((name) => pages.filter((page) => page.name === name));
+    return [...new Set([...ordered, ...pages])].flatMap(sectionsOf);
+}
+
+export function results(manual: Manual, query: string): HTMLUListElement {
+    sections ??= readSections(manual);
 
     const items = search(sections, query).map(({ id, page, heading, text }) => {
         // The address ends with the page and the anchor.
-        const chapter = chapters.find(({ folder }) => folder === id.split("/").slice(1, -2).join("/"));
+        const chapter = manual.chapters.find(({ folder }) => folder === id.split("/").slice(1, -2).join("/"));
         const label = page === heading ? page : `${page}: ${heading}`;
         return element("li", element("small", chapter?.title ?? ""), link(id, label), element("p", text));
     });

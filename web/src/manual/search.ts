@@ -13,9 +13,9 @@ const RESULTS_MAX = 40;
 const EXCERPT_BEFORE = 60;
 const EXCERPT_LENGTH = 220;
 
-const HEADING_SCORE = 10;
+const HEADING_SCORE = 12;
 const TITLE_SCORE = 5;
-/** Each occurrence in the text counts one. */
+/** A word that is not in the heading counts one for each occurrence in the text. */
 const TEXT_SCORE_MAX = 4;
 
 /** These pages rank below a task that names a word in a heading, and above one that only mentions it. */
@@ -33,12 +33,10 @@ const stem = (word: string): string => word.replace(/(?<=.{4})(ing|ed|es|e|s)$/,
 
 /** Returns 0 unless each pattern occurs. */
 function scoreOf({ id, page, heading, text }: Section, patterns: readonly RegExp[]): number {
-    const scores = patterns.map(
-        (pattern) =>
-            (heading.match(pattern) ? HEADING_SCORE : 0) +
-            (page.match(pattern) ? TITLE_SCORE : 0) +
-            Math.min(text.match(pattern)?.length ?? 0, TEXT_SCORE_MAX),
-    );
+    const scores = patterns.map((pattern) => {
+        const inText = Math.min(text.match(pattern)?.length ?? 0, TEXT_SCORE_MAX);
+        return (page.match(pattern) ? TITLE_SCORE : 0) + (heading.match(pattern) ? HEADING_SCORE : inText);
+    });
     if (scores.includes(0)) return 0;
 
     const weight = REFERENCE.test(id) ? REFERENCE_WEIGHT : 1;

@@ -10,7 +10,6 @@ export interface ManualPage {
     /** Its path below `docs/`, without the extension. */
     name: string;
     title: string;
-    language: string;
     html: string;
 }
 

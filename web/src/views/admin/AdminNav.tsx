@@ -36,11 +36,7 @@ export function AdminNav({ entries, current, section }: Props) {
                         {t(entry.label)}
                     </Link>
                 ))}
-                <a
-                    href={`/manual.html#${section ? (MANUAL_PAGES[section] ?? "people") : "index"}`}
-                    target="_blank"
-                    rel="noopener"
-                >
+                <a href={`/manual.html#${MANUAL_PAGES[section ?? ""] ?? "/index"}`} target="_blank" rel="noopener">
                     <BookOpen className="i" aria-hidden="true" />
                     {t("admin.manual")}
                 </a>
