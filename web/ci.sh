@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The steps of `cargo xtask ci` for the web client: `check` (types, layers, words, tests, budget) with its part `unit`,
+# The steps of `cargo xtask ci` for the web client: `check` (types, layers, tests, budget) with its part `unit`,
 # and `e2e` (tests with Chromium and the compiled server) with its part `journeys`.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"

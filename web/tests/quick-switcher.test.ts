@@ -81,3 +81,9 @@ test("a space shows its rooms and all invitations", () => {
 test("umlauts are found in both spellings", () => {
     for (const typed of ["mueller", "muller", "müller"]) expect(matchScore("Anna Müller", typed)).toBeGreaterThan(0);
 });
+
+test("an invitation above the favourites repeats no heading", () => {
+    const rooms = [room("1", "a", { membership: "invite" }), room("2", "b", { favourite: true }), room("3", "c")];
+    const rows = sectionsOf(rooms).map((row) => (row.row === "room" ? row.room.id : row.section));
+    expect(rows).toEqual(["1", "favourites", "2", "recent", "3"]);
+});

@@ -114,7 +114,8 @@ export function sectionsOf(rooms: readonly RoomSummary[]): ListRow[] {
     };
     const several = rooms.some((room) => part(room) !== "recent");
     const rows: ListRow[] = [];
-    let before: string | null = null;
+    // Invitations and urgent chats above the favourites get no heading.
+    let before: string | null = rooms.some((room) => part(room) === "favourites") ? "recent" : null;
     for (const room of rooms) {
         const now = part(room);
         if (several && now !== before) rows.push({ row: "section", section: now });

@@ -148,7 +148,7 @@ export function RoomListPane({ current, filter, onFilter }: Props) {
             <ErrorBoundary of="layer">
                 <Suspense fallback={null}>{opened && <DueReminders />}</Suspense>
             </ErrorBoundary>
-            {rows[0]?.row === "room" && <h2 className="sec">{t("rooms.recent")}</h2>}
+            {shown.length > 0 && rows.length === shown.length && <h2 className="sec">{t("rooms.recent")}</h2>}
             <div className="rscroll" ref={scroller} {...rowMenu.handlers}>
                 {shown.length > 0 ? (
                     <Virtualizer as="ul" item="li" scrollRef={scroller} itemSize={56} data={rows}>
