@@ -1,17 +1,13 @@
 // `npm run screens [-- FOLDER]`: takes a screenshot of every main screen in every theme, language and width
-// (LOOKS=phone,wall, LANGS=fr and PLACES=chat,people select some). `npm run screens -- help`: the screenshots of the help. `npm run screens
-// -- readme`: the screenshot in README.md.
+// (LOOKS=phone,wall, LANGS=fr and PLACES=chat,people select some).
 import { mkdirSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { join } from "node:path";
 import { Browser, Server, signIn } from "./harness.mjs";
-import { helpPictures } from "./helpPictures.mjs";
-import { readmePicture } from "./readmePicture.mjs";
 import { fill } from "./scene.mjs";
 
 const [, , argument] = process.argv;
-const pictures = { help: helpPictures, readme: readmePicture }[argument];
-const folder = (pictures ? undefined : argument) ?? fileURLToPath(new URL("../screens/", import.meta.url));
+const folder = argument ?? fileURLToPath(new URL("../screens/", import.meta.url));
 mkdirSync(folder, { recursive: true });
 const server = await Server.start({ registration: "closed" });
 const browser = await Browser.start();
@@ -168,8 +164,7 @@ async function singleScreens(desk, go) {
 }
 
 try {
-    if (pictures) await pictures(server, browser);
-    else await everyScreen();
+    await everyScreen();
     for (const fault of browser.faults) console.log(`fault: ${fault}`);
 } finally {
     await browser.stop();
