@@ -40,6 +40,7 @@ const IN_CI = [
     "keyring.mjs keyring: a copy of an old message",
     "keyring.mjs keyring: a key outlasts a window",
     "keyring.mjs keyring: an administrator who resets",
+    "manual.mjs on a phone, an old address",
     "meetings.mjs a guest joins",
     "next-person.mjs",
     "onCall.mjs a rota decides",

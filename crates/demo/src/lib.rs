@@ -1,12 +1,11 @@
 //! `alphorn demo`: a small hospital on a real server (`docs/decisions/0151-the-demo-is-a-client-of-the-real-server.md`).
 //!
 //! `servers` runs this same program in a temporary folder, and `seed` fills it with the content of `hospital.toml`. Then
-//! `staff`, `tour` and `isolation` run on one thread, as clients of the public API, until a signal arrives.
+//! `staff` and `tour` run on one thread, as clients of the public API, until a signal arrives.
 
 mod api;
 mod device;
 mod hospital;
-mod isolation;
 mod nats;
 mod processes;
 mod secrets;
@@ -81,7 +80,6 @@ async fn present(options: &DemoOptions, as_json: bool) -> Result<()> {
 
     tokio::select! {
         outcome = servers.watch() => outcome,
-        outcome = isolation::enforce(&hospital) => outcome,
         () = tour.run() => Ok(()),
         _ = join_all(hospital.staff.iter().map(|person| staff::work(person, &hospital, &activity))) => Ok(()),
     }

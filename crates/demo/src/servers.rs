@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use serde_json::{Value, json};
-use tokio::net::TcpSocket;
+use tokio::net::{TcpListener, TcpSocket};
 use tokio::time::sleep;
 
 use crate::api::Api;
@@ -44,8 +44,21 @@ pub(crate) struct Servers {
     alphorn: PathBuf,
     nats: Option<PathBuf>,
     machines: Vec<Machine>,
-    /// The servers' HTTP proxy. It never listens, so all requests to other hosts are refused.
-    dead_proxy: TcpSocket,
+    dead_proxy: SocketAddr,
+}
+
+/// Starts the servers' HTTP proxy, which closes every connection, so that no request reaches another host. The servers would
+/// report a closed port as a fault.
+async fn start_dead_proxy() -> Result<SocketAddr> {
+    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
+    let address = listener.local_addr()?;
+
+    tokio::spawn(async move {
+        while let Ok(connection) = listener.accept().await {
+            drop(connection);
+        }
+    });
+    Ok(address)
 }
 
 fn reserve_port() -> Result<TcpSocket> {
@@ -75,7 +88,7 @@ impl Servers {
     /// Starts a cluster with this NATS server, or else a single server, and waits until it is ready.
     pub(crate) async fn start(nats: Option<PathBuf>) -> Result<Self> {
         let alphorn = std::env::current_exe()?;
-        let dead_proxy = reserve_port()?;
+        let dead_proxy = start_dead_proxy().await?;
         let machines = plan_machines(if nats.is_some() { CLUSTER_SIZE } else { 1 })?;
         let servers = Self { processes: Processes::new(&alphorn)?, alphorn, nats, machines, dead_proxy };
         servers.write_configs()?;
@@ -215,8 +228,8 @@ impl Servers {
             "data_dir": self.folder().join(&machine.node).to_string_lossy(),
             "listeners": [{ "address": machine.http, "tls": false }],
             "calls": { "listen": "127.0.0.1:0" },
-            "egress": { "proxy": format!("http://{}", self.dead_proxy.local_addr()?) },
-            "alerts": { "voice": { "max_calls_per_day": 0 } },
+            "egress": { "proxy": format!("http://{}", self.dead_proxy) },
+            "alerts": { "allow_device_setup": false },
             "passwords": { "memory_kib": PASSWORD_HASH_KIB },
             // All staff sign in at once, from one address.
             "limits": { "rate_limits": false },

@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { Demo } from "../demo.mjs";
 import { Browser, program, run } from "../harness.mjs";
 import { capture } from "./capture.mjs";
-import { omitProxyWarning } from "./proxyWarning.mjs";
 
 /**
  * A scene prepares the screen. It can return an element to crop to, or another page than the visitor's.
@@ -36,7 +35,7 @@ export class Studio {
         const noteToken = (request) => {
             this.authorization = request.headers().authorization ?? this.authorization;
         };
-        const prepare = (context) => context.on("request", noteToken).addInitScript(omitProxyWarning);
+        const prepare = (context) => context.on("request", noteToken);
         this.page = await this.demo.signIn(this.browser, { ...APPEARANCE, prepare });
     }
 

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { existsSync, rmSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { Demo } from "../demo.mjs";
 import { freePort, program, run, say, until } from "../harness.mjs";
 import { look } from "../look.mjs";
@@ -20,7 +21,7 @@ const isDown = (url) =>
         () => false,
         () => true,
     );
-const findNats = () => process.env.ALPHORN_NATS_SERVER ?? execFileSync("cargo", ["xtask", "nats"]).toString().trim();
+const findNats = () => process.env.ALPHORN_NATS_SERVER ?? execFileSync(join(dirname(program()), "xtask"), ["nats"]).toString().trim();
 
 /** @type {(page: Page, text: string) => Promise<void>} */
 async function returnToTour(page, text) {
@@ -80,30 +81,24 @@ async function rehearse(page) {
     await result.getByText("22 of 24").first().waitFor();
     await result.getByText("Who is missed").click();
     await result.getByText("Tomasz Nowak").waitFor();
+    assert.equal(await page.getByText("egress").count(), 0);
     await look(page, "demo-ready");
 }
 
-/** @type {(page: Page, demo: Demo, authorization: string) => Promise<void>} */
-async function tryToConnectDevices(page, demo, authorization) {
-    const attempts = [
-        [
-            "phone_system",
-            { address: `127.0.0.1:${await freePort()}`, transport: "tcp", user: "4999", extensions: ["4000-4999"] },
-            "phone system was removed",
-        ],
-        [
-            "mail_intake",
-            { listen: `127.0.0.1:${await freePort()}`, networks: ["127.0.0.0/8"] },
-            "port for e-mail was closed",
-        ],
-    ];
-    for (const [setting, body, explanation] of attempts) {
+/** @type {(demo: Demo, authorization: string) => Promise<void>} */
+async function tryToConnectDevices(demo, authorization) {
+    const address = `127.0.0.1:${await freePort()}`;
+    const attempts = {
+        phone_system: { address, transport: "tcp", user: "4999", extensions: ["4000-4999"] },
+        mail_intake: { listen: address, networks: ["127.0.0.0/8"] },
+    };
+
+    for (const [setting, body] of Object.entries(attempts)) {
         const url = `${demo.url}/_alphorn/v1/alerts/${setting}`;
         const headers = { authorization };
-        const saved = await fetch(url, { method: "PUT", headers, body: JSON.stringify(body) });
-        assert.ok(saved.ok, await saved.text());
+        const response = await fetch(url, { method: "PUT", headers, body: JSON.stringify(body) });
 
-        await message(page, explanation);
+        assert.match(await response.text(), /M_FORBIDDEN.*allow_device_setup/);
         assert.equal((await (await fetch(url, { headers })).json()).settings, null);
     }
 }
@@ -127,7 +122,7 @@ async function tour({ server: demo, browser }) {
     await message(page, "That needs a NATS server");
     await look(page, "demo-end");
 
-    await tryToConnectDevices(page, demo, (await sync).headers().authorization);
+    await tryToConnectDevices(demo, (await sync).headers().authorization);
     await assert.rejects(run(program(), ["demo", "--data-dir", demo.folder]), /leave out --data-dir/);
 
     assert.equal(await demo.stop(), 0);

@@ -4,17 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use alphorn_alert_tables::{StoredSource, prelude::*};
 use alphorn_alerts::{
-    access::duty_officer_of,
-    audience::resolve,
-    duty::shifts,
-    people::address,
-    queries::Queries as _,
-    schedule::{DAY_MS, periods_of},
-    service::Settings,
+    access::duty_officer_of, audience::resolve, duty::shifts, people::address, queries::Queries as _,
+    schedule::periods_of, service::Settings,
 };
 use alphorn_engine::ReadError;
 use alphorn_model::{
-    Refusal, TimestampMs,
+    DAY_MS, Refusal, TimestampMs,
     alert::{Channel, Target},
     rota::Period,
 };

@@ -12,7 +12,7 @@ use crate::mail_port::MailPort;
 pub(crate) fn add_checks(node: &Node, alerts: &Alerts, port: &Arc<MailPort>) {
     node.checks.add(Check::rarely("feeds", "runbooks.md#the-internet-is-gone"), alerts, feeds_and_webhooks);
 
-    let check = Check::often("incoming mail", "mail-from-devices.md#when-nothing-arrives").local();
+    let check = Check::often("incoming mail", "operate/runbooks/email-port.md").local();
     node.checks.add(check, &(alerts.clone(), Arc::clone(port)), async |(alerts, port)| {
         Ok(incoming_mail(&alerts, &port))
     });
@@ -29,7 +29,7 @@ fn incoming_mail(alerts: &Alerts, port: &MailPort) -> Vec<Finding> {
     };
     let refused = status
         .refused
-        .filter(|last| alerts.engine.now_ms().abs_diff(last.at) < alphorn_alerts::schedule::DAY_MS)
+        .filter(|last| alerts.engine.now_ms().abs_diff(last.at) < alphorn_model::DAY_MS)
         .map(|last| {
             Finding::fault(
                 "incoming mail",

@@ -39,6 +39,9 @@ pub struct AlertsConfig {
     pub(crate) webhook_internal_hosts: Vec<String>,
     /// PEM file with additional certificate authorities that are trusted for outgoing webhooks.
     pub(crate) webhook_ca_file: Option<PathBuf>,
+    /// Whether administrators can connect a phone system and open the port for e-mail in the web client or through the API.
+    /// Existing connections stay, and can be removed.
+    pub(crate) allow_device_setup: bool,
     /// SMS gateways with an HTTP API, in the order of preference.
     pub(crate) sms_gateways: Vec<SmsGateway>,
     /// A second mail server, which sends alerts if that of `[email]` fails.
@@ -80,6 +83,7 @@ impl Default for AlertsConfig {
             sms_ca_file: None,
             webhook_internal_hosts: Vec::new(),
             webhook_ca_file: None,
+            allow_device_setup: true,
             sms_gateways: Vec::new(),
             fallback_email: Email::default(),
             voice: Voice::default(),

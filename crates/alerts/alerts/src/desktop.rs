@@ -84,7 +84,7 @@ pub(crate) fn start(node: &Node, alerts: &Alerts) {
     // A computer that restarts is no reason for a warning.
     let check = Check {
         patience: Duration::from_secs(300),
-        ..Check::often("places", "desktop.md#if-a-place-does-not-ring")
+        ..Check::often("places", "operate/runbooks/silent-place.md")
     };
     node.checks.add(check, alerts, check_places);
     let alerts = alerts.clone();

@@ -18,7 +18,7 @@ use alphorn_host::{
     doctor::Finding,
     node::{Node, after_unmute},
 };
-use alphorn_model::{Refusal, TimestampMs, text::shorten};
+use alphorn_model::{DAY_MS, Refusal, TimestampMs, text::shorten};
 use alphorn_sip::IncomingCall;
 use parking_lot::Mutex;
 use tokio::{
@@ -27,7 +27,7 @@ use tokio::{
 };
 
 use self::tally::Tally;
-use crate::{conferences::DialIn, phone_book::PhoneBook, schedule::DAY_MS, service::Alerts};
+use crate::{conferences::DialIn, phone_book::PhoneBook, service::Alerts};
 
 /// Most calls at the same time on one node, to alarm numbers and back each.
 const CALLS_MAX: usize = 20;
@@ -71,7 +71,7 @@ pub(crate) fn start(node: &Node, alerts: &Alerts) {
         refusal: Mutex::default(),
     });
 
-    let check = Check::often("incoming calls", "telephones.md#raising-an-alert-by-phone").local();
+    let check = Check::often("incoming calls", "operate/runbooks/phone-system.md").local();
     node.checks.add(check, &switchboard, async |switchboard| Ok(switchboard.findings()));
     tokio::spawn(after_unmute(supervise("incoming calls", move || Arc::clone(&switchboard).run())));
 }

@@ -1,8 +1,7 @@
 //! Who is on duty when: a pure function of a rota's rules and the time. Nothing is stored that could drift.
 
-pub use alphorn_model::DAY_MS;
 use alphorn_model::{
-    Refusal, TimestampMs,
+    DAY_MS, Refusal, TimestampMs,
     rota::{Layer, Override, Period, Rota},
 };
 use jiff::{

@@ -48,6 +48,8 @@ pub struct Settings {
     pub country_code: Option<u16>,
     /// The client for outgoing webhooks and CAP feeds.
     pub webhook_egress: Egress,
+    /// Whether the API can connect a phone system and open the port for e-mail.
+    pub allows_device_setup: bool,
 }
 
 /// The alert service. Cheap to clone.
@@ -183,6 +185,19 @@ impl Alerts {
 }
 
 impl Settings {
+    /// Checks that the API can connect a phone system or open the port for e-mail.
+    ///
+    /// # Errors
+    /// If the configuration forbids it.
+    pub fn check_device_setup(&self) -> Result<(), Refusal> {
+        if self.allows_device_setup {
+            return Ok(());
+        }
+        Err(Refusal::forbidden(
+            "this server connects no phone system or device, because `alerts.allow_device_setup` is off",
+        ))
+    }
+
     /// The providers of a channel. Chat has none.
     pub fn route(&self, channel: Channel) -> &Route {
         static NONE: Route = Route { providers: Vec::new(), messages_per_day_max: 0, test_address: None };

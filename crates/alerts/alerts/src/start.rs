@@ -84,6 +84,7 @@ pub fn start(
     let settings = Settings {
         base_url: config.public_base_url.as_deref().unwrap_or_default().trim_end_matches('/').to_owned(),
         language: config.section::<AlertsConfig>().language,
+        allows_device_setup: config.section::<AlertsConfig>().allow_device_setup,
         room_version: config.rooms.default_version.as_str().try_into()?,
         link_key: link_key(key)?,
         meetings,

@@ -15,12 +15,12 @@ use alphorn_alerts::{
     people::is_active,
     principal::Context,
     queries::rotas::RotaQueries as _,
-    schedule::{DAY_MS, Shift, Zone},
+    schedule::{Shift, Zone},
     texts::Texts,
 };
 use alphorn_engine::ReadError;
 use alphorn_model::{
-    Fact, Refusal, TimestampMs,
+    DAY_MS, Fact, Refusal, TimestampMs,
     fact::RotaFact,
     rota::{HISTORY_MS, Override, Period, Rota, Swap},
 };

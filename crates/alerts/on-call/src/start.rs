@@ -24,7 +24,8 @@ struct OnCall {
 
 /// Creates the part.
 pub fn start(node: &Node, alerts: &Alerts) -> Box<dyn Part> {
-    let check = Check { patience: Duration::ZERO, ..Check::often("rosters", "rosters.md#warnings") };
+    let check =
+        Check { patience: Duration::ZERO, ..Check::often("rosters", "operate/runbooks/roster-runs-out.md") };
     node.checks.add(check, alerts, rosters::check);
 
     Box::new(OnCall {

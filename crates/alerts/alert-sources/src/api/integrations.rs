@@ -126,6 +126,10 @@ async fn mail_intake(PortRequest(session, port): PortRequest) -> Result<MailStat
 async fn save_mail_intake(session: Session, settings: Option<MailSettings>) -> Result<Empty> {
     session.limit("alert setup")?;
     session.read(|_, access| Ok(require(access.can_set_up_devices())?)).await?;
+    if settings.is_some() {
+        session.alerts.settings.check_device_setup()?;
+    }
+
     mail_port::save(&session.alerts.engine, session.actor(), settings).await?;
     Ok(Empty {})
 }

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use alphorn_alert_tables::{StoredSource, prelude::*};
-use alphorn_alerts::{queries::Queries as _, schedule::DAY_MS, service::Alerts};
+use alphorn_alerts::{queries::Queries as _, service::Alerts};
 use alphorn_engine::{Engine, ReadError};
 use alphorn_model::{
-    Aggregate, ErrorCode, Fact, Refusal, alert::Language, fact::SourceFact, position::FACTS_PER_RECORD_MAX,
-    source_inbox::MessageReason,
+    Aggregate, DAY_MS, ErrorCode, Fact, Refusal, alert::Language, fact::SourceFact,
+    position::FACTS_PER_RECORD_MAX, source_inbox::MessageReason,
 };
 use alphorn_payloads::rules::raises;
 use alphorn_store::Reader;

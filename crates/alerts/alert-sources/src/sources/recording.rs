@@ -8,12 +8,11 @@ use alphorn_alerts::{
     audience::resolve_first,
     automatic::messages,
     plan::TEXT_CHARS_MAX,
-    schedule::DAY_MS,
     texts::Texts,
 };
 use alphorn_engine::ReadError;
 use alphorn_model::{
-    Fact, TimestampMs,
+    DAY_MS, Fact, TimestampMs,
     fact::SourceFact,
     feature_level::{FIFTH, FOURTH},
     integration::{RequestOutcome, RequestReading, SOURCE_PREFIX},

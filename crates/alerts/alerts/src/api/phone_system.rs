@@ -69,6 +69,10 @@ async fn show(session: Session) -> Result<PhoneSystemState> {
 async fn save(session: Session, settings: Option<SipSettings>) -> Result<PhoneSystemState> {
     session.read(|_, access| Ok(require(access.can_set_up_devices())?)).await?;
     session.limit("alert setup")?;
+    if settings.is_some() {
+        session.alerts.settings.check_device_setup()?;
+    }
+
     session.alerts.save_phone_system(session.actor(), settings).await?;
     show(session).await
 }

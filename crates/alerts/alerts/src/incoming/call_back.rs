@@ -6,7 +6,7 @@ use alphorn_alert_channels::voice::{Call, Passage, Reaction, SipCall};
 use alphorn_alert_tables::{Alert, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{
-    Position, TimestampMs,
+    DAY_MS, Position, TimestampMs,
     alert::{Channel, DeliveryOutcome, Notice},
     fact::{AlertProgressFact, DeliveryKey},
     place::is_place,
@@ -21,7 +21,6 @@ use crate::{
     message::{Message, Occasion, compose, key_prompts},
     people::is_active,
     queries::Queries as _,
-    schedule::DAY_MS,
     service::Alerts,
     texts::PhoneTexts,
 };

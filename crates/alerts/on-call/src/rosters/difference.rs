@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use alphorn_alerts::{
     queries::rotas::RotaQueries as _,
-    schedule::{DAY_MS, Shift, Zone, clip},
+    schedule::{Shift, Zone, clip},
 };
 use alphorn_egress::{Egress, EgressError};
 use alphorn_engine::{Engine, ReadError};
 use alphorn_model::{
-    Fact, Refusal, TimestampMs,
+    DAY_MS, Fact, Refusal, TimestampMs,
     fact::RotaFact,
     rota::{HISTORY_MS, Period, Roster, Rota},
 };

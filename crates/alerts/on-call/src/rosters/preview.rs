@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use alphorn_alerts::{
     people::{Person, is_active},
     queries::rotas::RotaQueries as _,
-    schedule::{DAY_MS, Shift, Zone, final_shifts, layer_shifts},
+    schedule::{Shift, Zone, final_shifts, layer_shifts},
 };
 use alphorn_engine::ReadError;
 use alphorn_model::{
-    TimestampMs,
+    DAY_MS, TimestampMs,
     rota::{Period, Rota},
 };
 use alphorn_rosters::{CodeUse, NameUse, SheetOverview};

@@ -7,12 +7,12 @@ use alphorn_alerts::{
     people::is_active,
     principal::Principal,
     queries::rotas::RotaQueries as _,
-    schedule::{DAY_MS, format_utc, periods_of},
+    schedule::{format_utc, periods_of},
     texts::Texts,
 };
 use alphorn_calendar::Component;
 use alphorn_engine::ReadError;
-use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs, fact::RotaFact, rota::Period};
+use alphorn_model::{Aggregate, DAY_MS, Fact, Refusal, TimestampMs, fact::RotaFact, rota::Period};
 use alphorn_store::Reader;
 
 use super::{recent, takes_part};

@@ -11,13 +11,12 @@ use alphorn_alerts::{
     principal::Principal,
     queries::rotas::{RotaMessage, RotaQueries as _},
     rooms,
-    schedule::DAY_MS,
     service::Alerts,
     texts::Texts,
 };
 use alphorn_engine::ReadError;
-use alphorn_model::form::check_line;
 use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs, fact::RotaFact, rota::HandoverNote};
+use alphorn_model::{DAY_MS, form::check_line};
 use alphorn_store::Reader;
 use futures_util::future::join_all;
 use serde_json::json;

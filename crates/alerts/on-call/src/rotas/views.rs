@@ -9,10 +9,10 @@ use alphorn_alerts::{
     people::{Person, is_active},
     principal::{Context, Principal},
     queries::rotas::RotaQueries as _,
-    schedule::{DAY_MS, Shift, Zone, clip, days_from, layer_shifts, parse_day},
+    schedule::{Shift, Zone, clip, days_from, layer_shifts, parse_day},
 };
 use alphorn_engine::ReadError;
-use alphorn_model::form::check_range;
+use alphorn_model::{DAY_MS, form::check_range};
 use alphorn_model::{
     Refusal, TimestampMs,
     rota::{HandoverNote, Override, Period, Rota, Swap},
