@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { LANGUAGES, language, t, type TranslationKey } from "../src/i18n/i18n.ts";
-import { PICTURES } from "../src/views/help/pictures.ts";
+import { PICTURES, pictureOf } from "../src/views/help/pictures.ts";
 import { LABEL, TOPIC_IDS, type Topic } from "../src/views/help/topic.ts";
 import { topicsIn } from "../src/views/help/topics.ts";
 
@@ -21,6 +21,10 @@ describe.each(LANGUAGES)("the help in %s", (code) => {
         await language.use(code);
         return Object.values(await topicsIn(code)).flatMap(linesOf);
     }
+
+    test("has all its pictures", () => {
+        expect(TOPIC_IDS.filter((id) => PICTURES[id] && !pictureOf(id, code))).toEqual([]);
+    });
 
     test("names only labels that exist, are loaded with it, and have no gaps", async () => {
         const keys = (await allLines()).flatMap(labelsOf) as TranslationKey[];

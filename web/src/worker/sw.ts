@@ -30,6 +30,8 @@ const ANSWER_MS = 2_000;
 const COMPARE_MS = 10 * 60 * 1000;
 /** An empty entry, from which the next version learns that this browser stores the whole manual. */
 const MANUAL_MARKER = "/manual-is-wanted";
+/** How long a new version waits for the pictures of the manual. */
+const MANUAL_WAIT_MS = 10_000;
 let comparedAt = 0;
 
 self.addEventListener("install", (event) => {
@@ -125,7 +127,8 @@ async function storeManual(): Promise<void> {
 }
 
 async function renewManual(): Promise<void> {
-    if (await caches.match(MANUAL_MARKER)) await storeManual();
+    if (!(await caches.match(MANUAL_MARKER))) return;
+    await Promise.race([storeManual(), new Promise((resolve) => setTimeout(resolve, MANUAL_WAIT_MS))]);
 }
 
 /** Says whether every file is stored, after fetching those that have been deleted. */

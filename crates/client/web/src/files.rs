@@ -54,6 +54,7 @@ impl File {
             Some("webmanifest") => "application/manifest+json",
             Some("svg") => "image/svg+xml",
             Some("png") => "image/png",
+            Some("webp") => "image/webp",
             Some("wasm") => "application/wasm",
             Some("woff2") => "font/woff2",
             Some("txt") => "text/plain; charset=utf-8",

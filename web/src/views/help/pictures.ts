@@ -1,4 +1,4 @@
-/** The screenshots of the help: `pictures/<name>.<language>.jpg` or `.webp`. */
+/** The screenshots of the help: `pictures/<name>.<language>.webp`. */
 import type { Language } from "../../i18n/i18n.ts";
 import type { TopicId } from "./topic.ts";
 
@@ -24,17 +24,13 @@ export const PICTURES: Partial<Record<TopicId, { name: string; size: Size }>> = 
     board: { name: "board", size: COMPUTER },
 };
 
-const FILES = import.meta.glob<string>("./pictures/*.{jpg,webp}", { eager: true, query: "?url", import: "default" });
+const FILES = import.meta.glob<string>("./pictures/*.webp", { eager: true, query: "?url", import: "default" });
 
-function urlOf(name: string, language: Language): string | undefined {
-    return FILES[`./pictures/${name}.${language}.webp`] ?? FILES[`./pictures/${name}.${language}.jpg`];
-}
-
-/** Falls back to the English picture. Null if there is none. */
+/** Null for a topic without a picture. */
 export function pictureOf(topic: TopicId, language: Language): (Size & { src: string }) | null {
     const picture = PICTURES[topic];
     if (!picture) return null;
 
-    const src = urlOf(picture.name, language) ?? urlOf(picture.name, "en");
+    const src = FILES[`./pictures/${picture.name}.${language}.webp`];
     return src ? { src, ...picture.size } : null;
 }
