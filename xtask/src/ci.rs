@@ -22,7 +22,7 @@ use crate::tidy;
 const USAGE: &str = "\
 usage: ./test [--full | --changed | --all | --suites I/N] [--quick] [--only STEP] [--list]
 
-Runs the unit tests, the capabilities and ten browser journeys.
+Runs the unit tests, the capabilities and the main browser journeys.
 
   --full        also run the linters, fuzzing, the drills and more browser tests, as CI does
   --changed     run those steps of --full that the changes since the upstream branch can affect
