@@ -21,7 +21,11 @@ const isDown = (url) =>
         () => false,
         () => true,
     );
-const findNats = () => process.env.ALPHORN_NATS_SERVER ?? execFileSync(join(dirname(program()), "xtask"), ["nats"]).toString().trim();
+const findNats = () =>
+    process.env.ALPHORN_NATS_SERVER ??
+    execFileSync(join(dirname(program()), "xtask"), ["nats"])
+        .toString()
+        .trim();
 
 /** @type {(page: Page, text: string) => Promise<void>} */
 async function returnToTour(page, text) {
