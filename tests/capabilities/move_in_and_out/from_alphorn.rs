@@ -68,7 +68,8 @@ async fn a_password_that_browsers_derive_survives_the_move() {
     let old = Server::start().await;
     let folder = tempfile::tempdir().unwrap();
     let export = path(folder.path(), "export");
-    let added = report(&old, &["user", "add", "carla", "--generate"]);
+    let output = old.run(&["user", "add", "carla", "--generate", "--json"]);
+    let added: Value = serde_json::from_slice(&output.stdout).unwrap();
     report(&old, &["export", &export]);
     assert!(contents(Path::new(&export)).values().any(|text| text.contains("$alphorn1")));
 

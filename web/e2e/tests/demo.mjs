@@ -85,7 +85,7 @@ async function rehearse(page) {
     await result.getByText("22 of 24").first().waitFor();
     await result.getByText("Who is missed").click();
     await result.getByText("Tomasz Nowak").waitFor();
-    assert.equal(await page.getByText("egress").count(), 0);
+    assert.equal(await page.getByText("Connection refused").count(), 0);
     await look(page, "demo-ready");
 }
 
