@@ -3,7 +3,7 @@
 
 Usage: availability.py REPORT.json PROBES_FOLDER [WATCHER]
 
-It shares no code with Alphorn, and fails if a figure differs. docs/record-formats.md has the rules.
+It shares no code with Alphorn, and fails if a figure differs. docs/reference/record-formats.md has the rules.
 """
 import json
 import re

@@ -155,7 +155,7 @@ async fn current_replicas(cluster: &Cluster, index: usize) -> Vec<String> {
     names
 }
 
-/// The procedure in docs/nats.md: first add the new server with its own name, then remove the old one.
+/// The procedure in docs/operate/own-nats.md: first add the new server with its own name, then remove the old one.
 #[tokio::test]
 async fn a_server_without_its_disk_can_be_replaced() {
     let mut cluster = Cluster::start(3).await;

@@ -1,4 +1,4 @@
-//! The three commands of docs/cluster.md, on three machines that only share a network. The machine that leads the log
+//! The three commands of docs/install/cluster.md, on three machines that only share a network. The machine that leads the log
 //! loses power while people write, and a machine with an empty disk takes its place. A standby site joins with a token,
 //! and takes over.
 

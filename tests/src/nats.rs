@@ -14,7 +14,7 @@
 //! ```
 //!
 //! Servers are identified by their index, starting at 0. They keep their ports, names and disks when they are
-//! restarted. Acknowledged messages are flushed to disk, as in production (docs/nats.md). The servers are
+//! restarted. Acknowledged messages are flushed to disk, as in production (docs/install/own-nats.md). The servers are
 //! killed when the value is dropped, and also if the test process crashes.
 
 mod builder;

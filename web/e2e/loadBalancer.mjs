@@ -1,4 +1,4 @@
-// A load balancer for clients that know only one address. As docs/calls.md recommends, it checks the nodes twice a
+// A load balancer for clients that know only one address. As docs/calls/cluster.md recommends, it checks the nodes twice a
 // second, and closes the connections to one that does not respond.
 import { once } from "node:events";
 import { createConnection, createServer } from "node:net";

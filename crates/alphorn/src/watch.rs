@@ -113,7 +113,7 @@ fn judge(config: &Config, settings: &WatchSettings) -> anyhow::Result<Option<Jud
 
 fn settings(config: &Config) -> anyhow::Result<WatchSettings> {
     let watch = config.section::<WatchConfig>();
-    let token = watch.token.as_ref().context("`watch.token` is missing: see docs/monitoring.md")?;
+    let token = watch.token.as_ref().context("`watch.token` is missing: see docs/operate/watcher.md")?;
     let base_url = config.public_base_url.as_ref().context("`public_base_url` is missing")?;
     let recipient = |to: &String| match to.contains('@') {
         true => Ok(to.clone()),

@@ -1,4 +1,4 @@
-//! People with cross-signed devices, who sign as `docs/approval-proofs.md` says, and the two verifiers.
+//! People with cross-signed devices, who sign as `docs/reference/approval-proofs.md` says, and the two verifiers.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;

@@ -1,4 +1,4 @@
-"""verify.py TRUST PROOF...: verifies proofs of approvals as docs/approval-proofs.md defines them.
+"""verify.py TRUST PROOF...: verifies proofs of approvals as docs/reference/approval-proofs.md defines them.
 
 It needs only PyNaCl, and shares no code with Alphorn. It prints one line for each proof, and fails if any is refused.
 """

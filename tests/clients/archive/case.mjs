@@ -1,4 +1,4 @@
-// A reviewer requests a case, two people approve it, and three officers open it. See docs/case-proofs.md.
+// A reviewer requests a case, two people approve it, and three officers open it. See docs/reference/case-proofs.md.
 import { createWriteStream, writeFileSync } from "node:fs";
 import { pipeline } from "node:stream/promises";
 import { TestUser } from "../js-sdk/test-user.mjs";

@@ -59,7 +59,7 @@ def request(url, body=None, token="", method=None):
 
 
 def remove_log_server(host, password, name):
-    """Does what `nats request` does in docs/nats.md."""
+    """Does what `nats request` does in docs/operate/own-nats.md."""
     login, body = {"user": "operator", "pass": password, "verbose": False}, json.dumps({"peer": name})
     plain = socket.create_connection((host, 4222), 10)
     plain.makefile().readline()

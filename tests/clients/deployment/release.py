@@ -1,4 +1,4 @@
-"""Installs the Helm chart in Kubernetes, and follows docs/installation.md while somebody writes through the service."""
+"""Installs the Helm chart in Kubernetes, and follows docs/operate/kubernetes.md while somebody writes through the service."""
 
 import base64
 import json

@@ -2,7 +2,7 @@
 
     verify.py FOLDER PUBLIC_KEY [AUTHORITY.pem]
 
-With the certificate of a timestamp authority, every head needs a valid timestamp. docs/record-formats.md describes the format.
+With the certificate of a timestamp authority, every head needs a valid timestamp. docs/reference/record-formats.md describes the format.
 """
 
 import hashlib

@@ -114,7 +114,7 @@ class Site:
         wait_for(f"{path} at {self.domain}", lambda: all(node.responds(path) for node in self.nodes))
 
     def follow(self, active, options=""):
-        """The steps of docs/cluster.md."""
+        """The steps of docs/operate/site-drill.md."""
         for node in self.nodes:
             node.kill()
             shutil.rmtree(node.data, ignore_errors=True)

@@ -1,4 +1,4 @@
-//! The configuration of the NATS servers under test. It differs from production (docs/nats.md) only in
+//! The configuration of the NATS servers under test. It differs from production (docs/install/own-nats.md) only in
 //! ports, passwords and limits. NATS accepts JSON, which needs no special quoting.
 
 use serde_json::{Value, json};
@@ -12,7 +12,7 @@ const ROUTES_PASSWORD: &str = "routes-password-for-tests-only";
 const FILE_STORE_BYTES_MAX: u64 = 8 << 30;
 const MEMORY_STORE_BYTES_MAX: u64 = 64 << 20;
 
-/// The value in docs/nats.md.
+/// The value in docs/install/own-nats.md.
 const MAX_PAYLOAD_BYTES: u32 = 8 << 20;
 
 /// Returns the configuration of a server.

@@ -1,5 +1,5 @@
 /**
- * Finds card numbers, IBANs, AHV numbers, numbers of a format, and words in a text (docs/record-formats.md). Pure.
+ * Finds card numbers, IBANs, AHV numbers, numbers of a format, and words in a text (docs/reference/record-formats.md). Pure.
  *
  * A text is split into tokens once. Each detector starts at each token and reads a limited number of characters from
  * there, so the time grows linearly with the text. No regular expression is built from a rule.

@@ -1,4 +1,4 @@
-/** Decides which of the organisation's rules a message meets (docs/retention.md). Pure. */
+/** Decides which of the organisation's rules a message meets (docs/reference/content-rules.md). Pure. */
 import {
     type Detector,
     findAhvNumber,

@@ -4,7 +4,7 @@ use std::fmt;
 
 /// The oldest version that Alphorn supports.
 ///
-/// docs/nats.md explains why older versions cannot be used.
+/// docs/install/own-nats.md explains why older versions cannot be used.
 pub const VERSION_MIN: Version = Version { major: 2, minor: 14, patch: 4 };
 
 /// The version with which Alphorn is tested.

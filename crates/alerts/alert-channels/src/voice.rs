@@ -1,5 +1,5 @@
 //! Phone calls, by SIP or through the REST interface of Asterisk. A local program turns the text into speech, and people answer with
-//! keys. `docs/telephones.md` describes the setup.
+//! keys. `docs/alerts/connect-a-phone-system.md` describes the setup.
 
 mod asterisk;
 mod call;

@@ -1,5 +1,5 @@
 //! The Common Alerting Protocol (OASIS CAP 1.2). Messages of authorities are stored as warnings, and a follower turns the
-//! released ones into alerts. `docs/alerts.md` describes what users see.
+//! released ones into alerts. `docs/alerts/index.md` describes what users see.
 
 mod export;
 pub(crate) mod feeds;

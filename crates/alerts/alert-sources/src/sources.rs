@@ -1,5 +1,5 @@
 //! Sources: systems that raise alerts. A request only stores signals, and a follower turns them into alerts. So a flood
-//! is bounded in one place, whichever nodes it arrives at. `docs/sources.md` describes what users see.
+//! is bounded in one place, whichever nodes it arrives at. `docs/alerts/connect-monitoring.md` describes what users see.
 //!
 //! `formats` turns a request into messages, `call` judges them, and `intake` stores the result, with what `recording` adds for
 //! people. `raising` is the follower, which also notices `silence`. People use `setup`, `inbox` and `teaching`.

@@ -15,7 +15,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use voice::Voice;
 
-/// Alerts: see docs/alerts.md.
+/// Alerts: see docs/alerts/index.md.
 #[derive(Clone, Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct AlertsConfig {
@@ -46,7 +46,7 @@ pub struct AlertsConfig {
     pub(crate) sms_gateways: Vec<SmsGateway>,
     /// A second mail server, which sends alerts if that of `[email]` fails.
     pub(crate) fallback_email: Email,
-    /// Phone calls: see docs/telephones.md.
+    /// Phone calls: see docs/alerts/connect-a-phone-system.md.
     pub(crate) voice: Voice,
 }
 
@@ -97,7 +97,7 @@ impl Default for AlertsConfig {
 pub(crate) struct SmsGateway {
     /// The name that officers see.
     pub(crate) name: String,
-    /// The kind of gateway. It replaces `format`, `body` and the fields of reports: see docs/channels.md.
+    /// The kind of gateway. It replaces `format`, `body` and the fields of reports: see docs/reference/channels.md.
     #[serde(default)]
     pub(crate) preset: Option<SmsPreset>,
     /// With a preset: the user name, Twilio's account SID, or Vonage's API key.

@@ -1,5 +1,5 @@
 //! Layer 4: alerts. Requests append facts; `alert-tables` derives timers and an outbox; the followers of [`run`]
-//! take the steps, send the messages and read the replies. `docs/alerts.md` describes what users see.
+//! take the steps, send the messages and read the replies. `docs/alerts/index.md` describes what users see.
 
 pub mod access;
 mod administrators;

@@ -1,5 +1,5 @@
 //! Incidents: a room, roles, a checklist and a timeline. Requests append facts, and a follower creates the room, calls the
-//! roles and sends reminders. `docs/alerts.md` describes what users see.
+//! roles and sends reminders. `docs/alerts/run-an-incident.md` describes what users see.
 
 mod changes;
 pub(crate) mod progress;

@@ -1,4 +1,4 @@
-//! Rosters: the shifts of a rota that another program plans. `docs/rosters.md` describes what users see.
+//! Rosters: the shifts of a rota that another program plans. `docs/alerts/import-a-roster.md` describes what users see.
 
 mod difference;
 mod import;

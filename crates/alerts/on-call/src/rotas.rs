@@ -1,4 +1,4 @@
-//! Rotas: their rules, overrides, swaps, handovers and calendar feeds. `docs/alerts.md` describes what users see.
+//! Rotas: their rules, overrides, swaps, handovers and calendar feeds. `docs/alerts/create-a-rota.md` describes what users see.
 
 pub(crate) mod calendar;
 pub(crate) mod handover;

@@ -1,4 +1,5 @@
-//! Layer 1: turns the files of planning programs into shifts, without input or output. `docs/rosters.md` describes the forms.
+//! Layer 1: turns the files of planning programs into shifts, without input or output. `docs/alerts/roster-forms.md`
+//! describes the forms.
 //!
 //! A table is read in four steps:
 //!

@@ -6,7 +6,7 @@ use alphorn_config::{Check, Config, Secret, Section, is_base_url};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// `alphorn watch`, which runs on another machine: see docs/monitoring.md.
+/// `alphorn watch`, which runs on another machine: see docs/operate/watcher.md.
 #[derive(Clone, Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct WatchConfig {

@@ -27,7 +27,7 @@ fn calls(check: &mut Check<'_>, config: &Config) {
     check.positive("calls.max_participants", config.section::<CallsConfig>().max_participants.into());
 }
 
-/// Voice and video calls: see docs/calls.md.
+/// Voice and video calls: see docs/calls/index.md.
 #[derive(Clone, Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct CallsConfig {

@@ -137,8 +137,7 @@ struct Keys {
 
 /// Returns the routes of this package.
 pub fn routes(conferences: Arc<Conferences>) -> Router<App> {
-    let description =
-        "Telephones in meetings. docs/conferences.md lists the reasons for which a call is refused.";
+    let description = "Telephones in meetings. docs/reference/conferences.md lists the reasons for which a call is refused.";
 
     ApiBuilder::new(BASE)
         .with_body_limit(BODY_BYTES_MAX)

@@ -1,4 +1,4 @@
-//! Layer 4: telephones in meetings. `docs/conferences.md` describes what users see.
+//! Layer 4: telephones in meetings. `docs/calls/call-a-phone.md` describes what users see.
 //!
 //! The log lists each telephone with its state, and with the process that has its call (`ledger`). Requests on any node only
 //! change that list. The node that sends alerts dials the telephones that have no living process (`dispatcher`), which covers

@@ -126,7 +126,7 @@ pub fn routes(meetings: Meetings) -> Router<App> {
                 me.meetings.enter(&me.app, &me.client, &link).await
             },
         );
-    let description = "Meetings, their links and invitations. docs/calls.md describes the state events with which hosts keep order.";
+    let description = "Meetings, their links and invitations. docs/reference/calls.md describes the state events with which hosts keep order.";
     add_public(api).finish("Alphorn meetings API", description).layer(Extension(meetings))
 }
 

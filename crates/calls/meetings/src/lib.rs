@@ -1,5 +1,5 @@
 //! Layer 4: meetings. A meeting is an encrypted room with a link, and perhaps a time. Guests get an account that is confined
-//! to the room and ends with the meeting. `docs/calls.md` describes what users see.
+//! to the room and ends with the meeting. `docs/calls/index.md` describes what users see.
 
 mod api;
 mod calendar;

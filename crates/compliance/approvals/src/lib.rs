@@ -1,6 +1,6 @@
 //! Layer 4: approvals. People sign policies, requests and decisions on their own devices. The server checks them with
-//! the same code as [`verify`], which needs no server. `docs/approvals.md` describes what users see, and
-//! `docs/approval-proofs.md` defines the format.
+//! the same code as [`verify`], which needs no server. `docs/records/index.md` describes what users see, and
+//! `docs/reference/approval-proofs.md` defines the format.
 
 mod access;
 mod api;

@@ -1,4 +1,4 @@
-//! What reviewers get of one message, encrypted with the algorithm of key backups (`docs/record-formats.md`).
+//! What reviewers get of one message, encrypted with the algorithm of key backups (`docs/reference/record-formats.md`).
 
 use std::collections::BTreeMap;
 

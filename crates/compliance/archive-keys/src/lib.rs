@@ -1,4 +1,5 @@
-//! Layer 1: the key of the sealed archive, its shares, and the room keys that it protects (`docs/archive.md`).
+//! Layer 1: the key of the sealed archive, its shares, and the room keys that it protects
+//! (`docs/records/how-the-archive-works.md`).
 //!
 //! A [`Ceremony`] creates the key and splits it into [`Share`]s. The archiver turns each [`RoomKey`] into a [`SealedKey`],
 //! which only the [`ArchiveKey`] opens. This package has no input or output, but its libraries take randomness from the

@@ -1,5 +1,5 @@
-//! What the archiver and the server exchange about supervised rooms (`docs/archive.md`). Positions are those of the
-//! server's log.
+//! What the archiver and the server exchange about supervised rooms (`docs/records/set-up-supervision.md`). Positions are
+//! those of the server's log.
 
 use std::collections::BTreeMap;
 

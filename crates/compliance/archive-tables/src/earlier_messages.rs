@@ -1,4 +1,5 @@
-//! The encrypted messages from before the archive joined a room, and which of them lack a key (`docs/archive.md`).
+//! The encrypted messages from before the archive joined a room, and which of them lack a key
+//! (`docs/records/how-the-archive-works.md`).
 
 use alphorn_model::Position;
 use alphorn_store::{

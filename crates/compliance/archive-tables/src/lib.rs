@@ -1,5 +1,5 @@
 //! Layer 4: the tables about archived rooms: which keys the sealed archive lacks, the review queue, and what the journal has
-//! copied (`docs/archive.md`).
+//! copied (`docs/records/how-the-archive-works.md`).
 
 mod earlier_messages;
 mod journal;

@@ -1,4 +1,4 @@
-//! The review queue of supervised rooms (`docs/archive.md`).
+//! The review queue of supervised rooms (`docs/records/set-up-supervision.md`).
 
 use alphorn_model::{
     DAY_MS, Position, TimestampMs,

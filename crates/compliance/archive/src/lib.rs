@@ -1,6 +1,6 @@
-//! Layer 4: the server's part of the sealed archive (`docs/archive.md`): its installation, the endpoint of the archiver,
-//! the review queue, and the follower that counts which messages could be opened. The engine protects the archive's account and keeps it
-//! in its rooms.
+//! Layer 4: the server's part of the sealed archive (`docs/records/how-the-archive-works.md`): its installation, the
+//! endpoint of the archiver, the review queue, and the follower that counts which messages could be opened. The engine
+//! protects the archive's account and keeps it in its rooms.
 
 mod api;
 pub mod arguments;

@@ -1,5 +1,6 @@
-//! The server's part of the review queue (`docs/archive.md`). It gives the archiver the events of supervised rooms, stores
-//! what that selects, and records the decisions of reviewers. It can read neither keys, nor reasons, nor notes.
+//! The server's part of the review queue (`docs/records/set-up-supervision.md`). It gives the archiver the events of
+//! supervised rooms, stores what that selects, and records the decisions of reviewers. It can read neither keys, nor
+//! reasons, nor notes.
 
 mod api;
 mod batch;

@@ -1,5 +1,5 @@
 //! Layer 4: the archiver, which receives room keys as a device of the archive's account, seals them and forgets them
-//! (`docs/archive.md`). It runs on another machine than the server, and has no access to engine or store.
+//! (`docs/records/how-the-archive-works.md`). It runs on another machine than the server, and has no access to engine or store.
 //!
 //! Each round has this order, so that a kill at any moment loses no key:
 //!
@@ -8,7 +8,7 @@
 //! 3. The archiver saves its Olm state, which can no longer decrypt these messages.
 //! 4. The next request lets the server delete them.
 //!
-//! With [`Rules`], it also reads supervised rooms, as a device of another account (`docs/archive.md`).
+//! With [`Rules`], it also reads supervised rooms, as a device of another account (`docs/records/set-up-supervision.md`).
 
 mod bundles;
 mod device;

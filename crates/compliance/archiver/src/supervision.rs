@@ -1,4 +1,4 @@
-//! Reads supervised rooms as a device of the supervisor (`docs/archive.md`).
+//! Reads supervised rooms as a device of the supervisor (`docs/records/set-up-supervision.md`).
 //!
 //! This device has its own Olm account and its own user id. So it gets keys only from clients that see the supervisor as a
 //! member, and only for messages from then on. The archiver knows nothing about classes, and never reads with a key that was

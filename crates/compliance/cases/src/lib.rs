@@ -1,4 +1,4 @@
-//! Layer 4: cases that open a part of the archive, and their export (`docs/archive.md`).
+//! Layer 4: cases that open a part of the archive, and their export (`docs/records/how-the-archive-works.md`).
 //!
 //! The server collects the signatures of a case, and streams its sealed bundle ([`routes`]). Everything else needs no server:
 //! officers [`inspect`] and [`open`] the bundle, which results in a [`CaseFile`]. Anybody can [`verify`] its export.

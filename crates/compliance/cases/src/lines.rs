@@ -1,4 +1,4 @@
-//! The lines of a bundle, and of the proofs in an export. `docs/case-proofs.md` defines them.
+//! The lines of a bundle, and of the proofs in an export. `docs/reference/case-proofs.md` defines them.
 
 use std::io::{BufRead, Read as _};
 

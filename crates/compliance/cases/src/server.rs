@@ -50,7 +50,7 @@ pub fn routes(journal: Arc<dyn Source>) -> Router<App> {
         )
         .on_download("/requests/{case_id}/bundle", ("cases.downloadBundle", about_bundle), get(download));
     let description = "Cases that open a part of the archive. Calls are for reviewers and records managers unless they say \
-                       otherwise, and can be repeated safely. docs/case-proofs.md defines what people sign.";
+                       otherwise, and can be repeated safely. docs/reference/case-proofs.md defines what people sign.";
     let services = Services { journal, downloads: Arc::new(Semaphore::new(1)) };
     api.finish("Alphorn cases API", description).layer(Extension(services))
 }

@@ -29,7 +29,7 @@ const BODY_BYTES_MAX: usize = 64 << 10;
 /// Returns the routes of this package.
 pub fn routes(service: Evidence) -> Router<App> {
     let description = "Evidence for auditors, the security log, access reviews and the deadlines of incidents: see \
-                       docs/approvals.md. Every call can be repeated safely.";
+                       docs/reference/evidence.md. Every call can be repeated safely.";
     add_deadlines(add_evidence(ApiBuilder::new(BASE).with_body_limit(BODY_BYTES_MAX)))
         .finish("Alphorn evidence API", description)
         .layer(Extension(service))

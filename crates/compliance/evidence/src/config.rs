@@ -6,7 +6,7 @@ use alphorn_config::{Check, Config, Secret, Section};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The system that collects the audit log and the security log: see docs/approvals.md.
+/// The system that collects the audit log and the security log: see docs/records/forward-to-a-siem.md.
 #[derive(Clone, Debug, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct SecurityLogConfig {

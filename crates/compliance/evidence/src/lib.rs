@@ -1,4 +1,4 @@
-//! Layer 4: evidence for auditors, the security log, access reviews and deadlines of incidents. `docs/approvals.md`
+//! Layer 4: evidence for auditors, the security log, access reviews and deadlines of incidents. `docs/reference/evidence.md`
 //! describes what people see, and decision 0090 the design.
 //!
 //! The *recorder* runs in `alphorn watch` on another machine. Everything else runs in the server.

@@ -45,7 +45,7 @@ struct SecurityLogEntry {
     kind: String,
     /// The person whom it concerns, unless there is none or they were erased.
     user_id: Option<String>,
-    /// What else is known: see docs/record-formats.md.
+    /// What else is known: see docs/reference/record-formats.md.
     details: Map<String, Value>,
 }
 

@@ -1,4 +1,4 @@
-//! The export of a hold as JSON Lines, in bounded pages, and its files. `docs/record-formats.md` defines the lines.
+//! The export of a hold as JSON Lines, in bounded pages, and its files. `docs/reference/record-formats.md` defines the lines.
 
 use alphorn_engine::ReadError;
 use alphorn_model::{Aggregate, Position, RawJson, Refusal, TimestampMs, compliance::Hold};

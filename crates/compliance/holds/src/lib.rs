@@ -1,4 +1,4 @@
-//! Layer 4: legal holds, classes of rooms (`docs/retention.md`), and the roles that manage them. This
+//! Layer 4: legal holds, classes of rooms (`docs/reference/retention.md`), and the roles that manage them. This
 //! package decides who may change them. The store and the engine enforce them. It also has the rules that the
 //! web client checks before it sends.
 

@@ -37,7 +37,7 @@ pub const RATES: [(&str, Rate); 3] = [
 
 /// Returns the routes of this package.
 pub fn routes() -> Router<App> {
-    let description = "Person files and erasure: see docs/retention.md. Lists are paginated: pass `next` of a response as \
+    let description = "Person files and erasure: see docs/reference/privacy.md. Lists are paginated: pass `next` of a response as \
                        `from` in the next request.";
     let (person, erasure) = ("/people/{user_id}", "/people/{user_id}/erasure");
     ApiBuilder::new("/_alphorn/v1/privacy")

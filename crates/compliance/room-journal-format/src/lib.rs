@@ -1,5 +1,5 @@
-//! Layer 1: the format of the journal of archived rooms, and its verification, without input or output. `docs/record-formats.md`
-//! describes the files.
+//! Layer 1: the format of the journal of archived rooms, and its verification, without input or output.
+//! `docs/reference/record-formats.md` describes the files.
 //!
 //! Everything that is hashed or signed is one line of JSON, and is passed on as that text. So a verifier needs no canonical
 //! form.

@@ -14,7 +14,7 @@ pub fn routes(journal: Journal) -> Router<App> {
         .on(Method::GET, "/status", ("journal.status", "Returns the status of the journal."), status)
         .finish(
             "Alphorn journal API",
-            "For administrators, records managers and auditors: see docs/archive.md.",
+            "For administrators, records managers and auditors: see docs/records/start-the-room-journal.md.",
         )
         .layer(Extension(journal))
 }

@@ -1,6 +1,6 @@
 //! Layer 4: the journal of archived rooms. It copies their events, receipts and files to a target that is written once.
-//! `docs/archive.md` describes what operators see, and decision 0087 the design. The emergency journal of alerts is
-//! unrelated.
+//! `docs/records/start-the-room-journal.md` describes what operators see, and decision 0087 the design. The emergency
+//! journal of alerts is unrelated.
 
 mod alarm;
 mod api;

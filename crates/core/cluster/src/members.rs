@@ -490,7 +490,7 @@ impl Members {
         }
         self.cluster.fence(&format!(
             "{site} was promoted, so anything written here would be lost. At that site, `alphorn cluster lost` lists the \
-             records that were not replicated. This site can become its standby (docs/cluster.md)"
+             records that were not replicated. This site can become its standby (docs/operate/switch-sites.md)"
         ));
     }
 

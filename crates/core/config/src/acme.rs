@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Certificates from Let's Encrypt or another authority with ACME (RFC 8555): see docs/installation.md.
+/// Certificates from Let's Encrypt or another authority with ACME (RFC 8555): see docs/install/lets-encrypt.md.
 #[derive(Clone, Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Acme {

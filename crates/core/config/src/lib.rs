@@ -91,9 +91,9 @@ pub struct Config {
     pub limits: Limits,
     /// Password hashing (Argon2id) and minimum length.
     pub passwords: Passwords,
-    /// Clusters of several nodes: see docs/cluster.md.
+    /// Clusters of several nodes: see docs/install/cluster.md.
     pub cluster: Cluster,
-    /// Behaviour for older clients, and proposals that are not in the specification: see docs/integrations.md.
+    /// Behaviour for older clients, and proposals that are not in the specification: see docs/reference/integrations.md.
     pub compatibility: Compatibility,
     /// Connections from this server to others.
     pub egress: Egress,

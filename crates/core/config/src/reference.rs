@@ -253,7 +253,7 @@ fn one_of(options: &[&str]) -> String {
     format!("one of {}", quoted.join(", "))
 }
 
-/// Returns the reference in Markdown. A test checks that `docs/configuration.md` is the same text.
+/// Returns the reference in Markdown. A test checks that `docs/reference/configuration.md` is the same text.
 fn reference_page(schema: &Schema) -> String {
     let mut page = String::from(INTRODUCTION);
     for section in &schema.headings {

@@ -52,7 +52,7 @@ pub struct Tls {
     /// File with the password of a PFX file or an encrypted private key.
     pub password_file: Option<PathBuf>,
     /// Additional host names and IP addresses in the certificate that the private certificate authority issues. Which
-    /// names are possible is determined when the authority is created: see docs/installation.md.
+    /// names are possible is determined when the authority is created: see docs/install/certificates.md.
     pub extra_names: Vec<String>,
     /// File with the secret that encrypts the key of the private certificate authority, at least 16 characters. Without
     /// it, the server generates the secret in the data directory. Continuous backups, which are encrypted, then contain it.
@@ -61,7 +61,7 @@ pub struct Tls {
     /// (`Strict-Transport-Security`). 0 disables the header. It is only sent with `cert_file` or ACME: after the
     /// replacement of a private certificate authority, browsers would refuse to connect.
     pub strict_transport_seconds: u64,
-    /// Certificates from Let's Encrypt or another authority with ACME: see docs/installation.md.
+    /// Certificates from Let's Encrypt or another authority with ACME: see docs/install/lets-encrypt.md.
     pub acme: Acme,
 }
 
@@ -168,7 +168,7 @@ impl Default for Rooms {
     }
 }
 
-/// Clusters of several nodes: see docs/cluster.md.
+/// Clusters of several nodes: see docs/install/cluster.md.
 #[derive(Clone, Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Cluster {
@@ -390,7 +390,8 @@ impl Default for Passwords {
 pub struct Egress {
     /// Allow connections to private and loopback addresses. Enable this only in closed networks.
     pub allow_private_addresses: bool,
-    /// The proxy for all HTTP requests, for example `http://user:password@proxy.example.org:3128`. See docs/installation.md.
+    /// The proxy for all HTTP requests, for example `http://user:password@proxy.example.org:3128`. See
+    /// docs/install/outgoing-proxy.md.
     pub proxy: Option<Secret>,
     /// Hosts that are reached without the proxy, like this machine: names with their subdomains, addresses and networks, for
     /// example `["example.org", "10.0.0.0/8"]`.

@@ -1,5 +1,5 @@
 //! JSON Web Signatures with Ed25519 (RFC 7515, RFC 9864), and the chain from an identity key to a device key. People sign
-//! approvals and cases in this way. `docs/approval-proofs.md` defines the format.
+//! approvals and cases in this way. `docs/reference/approval-proofs.md` defines the format.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! How the sealed archive enters and leaves rooms (`docs/archive.md`).
+//! How the sealed archive enters and leaves rooms (`docs/records/how-the-archive-works.md`).
 
 use alphorn_domain::{MemberDetails, MembershipChange, NewEvent};
 use alphorn_model::{OwnedRoomId, OwnedUserId, RawJson, Refusal, TimestampMs, fact::Transaction};

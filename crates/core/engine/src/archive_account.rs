@@ -1,4 +1,5 @@
-//! Protects the accounts of the sealed archive and the supervisor from everybody but the archiver (`docs/archive.md`).
+//! Protects the accounts of the sealed archive and the supervisor from everybody but the archiver
+//! (`docs/records/how-the-archive-works.md`).
 
 use alphorn_model::{Fact, Refusal, fact::KeysFact};
 use alphorn_store::Reader;

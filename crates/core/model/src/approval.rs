@@ -1,4 +1,4 @@
-//! Approvals, as the log and the API contain them. `docs/approval-proofs.md` defines what the signatures cover.
+//! Approvals, as the log and the API contain them. `docs/reference/approval-proofs.md` defines what the signatures cover.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

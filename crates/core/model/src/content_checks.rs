@@ -1,5 +1,5 @@
 //! The rules that the web client checks before it encrypts a message, and what it reports about them
-//! (`docs/retention.md`). These types are part of the log's format and of the compliance API.
+//! (`docs/reference/content-rules.md`). These types are part of the log's format and of the compliance API.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! The review queue of supervised rooms (`docs/archive.md`). These types are part of the log's format.
+//! The review queue of supervised rooms (`docs/records/set-up-supervision.md`). These types are part of the log's format.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -19,7 +19,7 @@ const SITE_PORT: u16 = 8449;
 const CLUSTER_SITE_PORT: u16 = 8450;
 const ENTRY: &str = "`alphorn federation entry` on that site prints its entry";
 
-/// Other sites and servers: see docs/federation.md.
+/// Other sites and servers: see docs/operate/sites/index.md.
 #[derive(Clone, Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct FederationConfig {
@@ -116,7 +116,8 @@ pub struct Site {
     pub name: Option<String>,
     /// Its residency labels.
     pub(crate) labels: Vec<String>,
-    /// The site can alert the people of this one, and sees their names, phone numbers and answers: see docs/alerts.md.
+    /// The site can alert the people of this one, and sees their names, phone numbers and answers: see
+    /// docs/alerts/alert-another-site.md.
     pub(crate) accept_alerts: bool,
     /// `slow` for a link that carries only a few kilobits a second. Set it on both sides.
     pub(crate) link: Link,
@@ -260,7 +261,11 @@ fn mutual_tls(check: &mut Check<'_>, federation: &FederationConfig) {
         match path {
             Some(path) => check.file(key, path),
             None => {
-                check.fail(key, "is missing", "set all three files of mutual TLS: see docs/federation.md");
+                check.fail(
+                    key,
+                    "is missing",
+                    "set all three files of mutual TLS: see docs/operate/sites/connect-two-sites.md",
+                );
             }
         }
     }
@@ -289,8 +294,7 @@ fn site(check: &mut Check<'_>, federation: &FederationConfig, name: &str, entry:
         check.fail(&key("urls"), format!("`{url}` is not a URL with http or https"), ENTRY);
     }
     if entry.mutual_tls && federation.site_cert_file.is_none() {
-        let remedy =
-            "set `federation.site_cert_file` as docs/federation.md describes, or `mutual_tls = false`";
+        let remedy = "set `federation.site_cert_file` as docs/operate/sites/connect-two-sites.md describes, or `mutual_tls = false`";
         check.fail(&key("mutual_tls"), "this server has no certificate for mutual TLS", remedy);
     }
 }

@@ -1,6 +1,6 @@
 //! Layer 4: other servers and sites. [`Transport`] finds and authenticates them, and implements the interface that all
-//! endpoints use. `rooms` receives their events, and `sender` sends those of this server. `docs/federation.md` describes what
-//! administrators see. Specification: Server-Server API.
+//! endpoints use. `rooms` receives their events, and `sender` sends those of this server. `docs/operate/sites/index.md`
+//! describes what administrators see. Specification: Server-Server API.
 
 mod api;
 pub mod authorization;

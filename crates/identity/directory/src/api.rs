@@ -11,6 +11,6 @@ use axum::Router;
 pub(crate) fn routes() -> Router<App> {
     let api = tokens::add(rules::add(runs::add(ApiBuilder::new("/_alphorn/admin/v1/directory"))));
     let description = "For administrators of an Alphorn server whose people and groups come from LDAP or SCIM: see \
-                       docs/people.md.";
+                       docs/people/index.md.";
     api.finish("Alphorn directory API", description)
 }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{is_filter, parse_url};
 
-/// Accounts and groups from LDAP, Active Directory or SCIM: see docs/people.md.
+/// Accounts and groups from LDAP, Active Directory or SCIM: see docs/people/index.md.
 #[derive(Clone, Debug, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct DirectoryConfig {
@@ -37,7 +37,7 @@ pub(crate) struct Ldap {
     /// Servers with the same data, for example `["ldaps://dc1.example.org", "ldaps://dc2.example.org"]`. Without
     /// any, LDAP is not used.
     pub(crate) urls: Vec<String>,
-    /// `active-directory` or `openldap`. It determines the defaults of filters and attributes: see docs/people.md.
+    /// `active-directory` or `openldap`. It determines the defaults of filters and attributes: see docs/reference/directories.md.
     pub(crate) kind: LdapKind,
     /// Encrypt connections to `ldap://` URLs with StartTLS. Without it, passwords cross the network in plain text.
     pub(crate) start_tls: bool,

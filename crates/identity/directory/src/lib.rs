@@ -1,5 +1,5 @@
 //! Layer 4: accounts and groups from an organisation's directory. The server reads LDAP and Active Directory, and
-//! receives SCIM. Both change people and groups through the same code. `docs/people.md` describes what administrators
+//! receives SCIM. Both change people and groups through the same code. `docs/people/index.md` describes what administrators
 //! see.
 
 mod api;

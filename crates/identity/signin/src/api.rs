@@ -133,7 +133,7 @@ pub(crate) fn routes() -> Router<App> {
         ("services.declare", "Declares one of them failed, compromised or working. For administrators.");
     api.on::<Declaration, SignInServices, _>((Method::PUT, "/services"), info, declare);
     let description =
-        "Signing in, besides the OAuth 2.0 API of the Matrix specification. See docs/sign-in.md.";
+        "Signing in, besides the OAuth 2.0 API of the Matrix specification. See docs/people/index.md.";
     let document = api.document.finish("Alphorn sign-in API", description);
     api.router.route(&format!("{BASE}/openapi.json"), get(move || std::future::ready(Json(document.clone()))))
 }

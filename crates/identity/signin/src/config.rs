@@ -15,7 +15,7 @@ const POLICIES: &str = "signin.policies";
 /// Claims that people can change or inherit.
 const UNSTABLE_CLAIMS: [&str; 6] = ["email", "preferred_username", "name", "nickname", "upn", "unique_name"];
 
-/// Identity providers, second factors and policies: see docs/sign-in.md.
+/// Identity providers, second factors and policies: see docs/people/index.md.
 #[derive(Clone, Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct SignInConfig {

@@ -1,5 +1,5 @@
 //! Layer 4: signing in. The OAuth 2.0 API with its pages, second factors, OpenID providers and policies.
-//! Specification: Client-Server API, "OAuth 2.0 API". See docs/sign-in.md and decisions 0062 to 0064.
+//! Specification: Client-Server API, "OAuth 2.0 API". See docs/people/index.md and decisions 0062 to 0064.
 
 mod account_names;
 mod api;

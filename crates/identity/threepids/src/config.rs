@@ -13,7 +13,7 @@ use crate::Requirement;
 
 const SERVERS: &str = "addresses.identity_servers";
 
-/// E-mail addresses of accounts, and identity servers: see docs/people.md.
+/// E-mail addresses of accounts, and identity servers: see docs/people/email-addresses.md.
 #[derive(Clone, Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct AddressesConfig {
@@ -60,7 +60,7 @@ pub(crate) struct IdentityServer {
     pub(crate) certificate_file: PathBuf,
 }
 
-/// A captcha for open registration: see docs/people.md.
+/// A captcha for open registration: see docs/people/email-addresses.md.
 #[derive(Clone, Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct CaptchaConfig {

@@ -1,5 +1,5 @@
 //! Layer 4: third-party identifiers. E-mail addresses of accounts, identity servers, invites by address, and captchas.
-//! Everything is off unless the administrator configures it. See docs/people.md and decision 0078.
+//! Everything is off unless the administrator configures it. See docs/people/email-addresses.md and decision 0078.
 
 mod addresses;
 mod bindings;

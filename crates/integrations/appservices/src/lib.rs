@@ -1,5 +1,6 @@
 //! Layer 4: application services, such as bridges. Their registrations are on the log, and a follower for each service
-//! sends it transactions. `docs/integrations.md` describes what administrators see. Specification: Application Service API.
+//! sends it transactions. `docs/integrations/bridges.md` describes what administrators see. Specification: Application
+//! Service API.
 
 mod api;
 pub mod config;

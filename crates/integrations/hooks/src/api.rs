@@ -35,7 +35,7 @@ struct Replacement {
 /// Returns the routes of this package.
 pub fn routes(hooks: Hooks) -> Router<App> {
     let api = add_bots(add_commands(add_hooks(ApiBuilder::new(BASE))));
-    let description = "Setting up webhooks of rooms, slash commands and bots. docs/integrations.md describes the requests that \
+    let description = "Setting up webhooks of rooms, slash commands and bots. docs/reference/integrations.md describes the requests that \
                        hooks receive and send.";
     api.finish("Alphorn integrations API", description)
         .route(&format!("{INCOMING_PATH}/{{secret}}"), post(incoming::receive))

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::Creators;
 
-/// Webhooks of rooms and slash commands: see docs/integrations.md.
+/// Webhooks of rooms and slash commands: see docs/integrations/index.md.
 #[derive(Clone, Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct HooksConfig {

@@ -1,5 +1,5 @@
 //! Layer 4: webhooks of rooms, slash commands and bots. Each hook writes as a member of its own, which has no account.
-//! `docs/integrations.md` describes what users see.
+//! `docs/integrations/index.md` describes what users see.
 
 mod api;
 mod bots;

@@ -1,5 +1,5 @@
 //! The endpoints of Synapse's administration API that purge history and shut rooms down, for its tools
-//! (`docs/integrations.md`). As in Synapse, unknown fields of requests are ignored.
+//! (`docs/reference/integrations.md`). As in Synapse, unknown fields of requests are ignored.
 
 mod purge_history;
 mod shutdown;

@@ -32,7 +32,7 @@ pub fn routes(backups: Backups) -> Router<App> {
             start,
         )
         .on(Method::POST, "/unmute", ("backups.unmute", "Lets a restored server open connections."), unmute)
-        .finish("Alphorn backup API", "For administrators and operators: see docs/backups.md.")
+        .finish("Alphorn backup API", "For administrators and operators: see docs/operate/start-backups.md.")
         .layer(Extension(backups))
 }
 

@@ -28,7 +28,9 @@ pub fn check(config: &Config) -> Vec<Finding> {
     for alarm in &status.alarms {
         let remedy = match alarm {
             Alarm::Stalled => "check that the target is reachable and has space: see `alphorn backup status`",
-            Alarm::RehearsalFailed => "`alphorn backup status` says why; see docs/backups.md",
+            Alarm::RehearsalFailed => {
+                "`alphorn backup status` says why; see docs/operate/runbooks/backups-fail.md"
+            }
             Alarm::RehearsalOverdue => {
                 "check alphorn-rehearsal.timer on the rehearsal machine, or the log of a server that rehearses itself"
             }

@@ -1,5 +1,5 @@
-//! Layer 4: continuous encrypted backups, restores to a point in time, and their rehearsal. `docs/backups.md` describes
-//! what operators see, and decision 0080 the format.
+//! Layer 4: continuous encrypted backups, restores to a point in time, and their rehearsal.
+//! `docs/operate/start-backups.md` describes what operators see, and decision 0080 the format.
 //!
 //! The modules `seal` and `segment` sign and encrypt records, and know nothing of backups.
 

@@ -1,4 +1,4 @@
-//! `alphorn log`: exports the log to a file, and imports it. docs/nats.md describes the format.
+//! `alphorn log`: exports the log to a file, and imports it. docs/operate/export-the-log.md describes the format.
 
 mod file;
 

@@ -1,5 +1,5 @@
 //! Layer 4: imports from Synapse, Slack, Mattermost and other Alphorn servers, and exports. Imports write to the log
-//! through a [`Target`], and can be repeated. Exports read a [`Source`]. See docs/integrations.md.
+//! through a [`Target`], and can be repeated. Exports read a [`Source`]. See docs/reference/imports.md.
 
 mod account;
 mod archive;

@@ -1,4 +1,4 @@
-//! Alphorn's own format of exports: a folder with JSON documents and files. docs/integrations.md describes it.
+//! Alphorn's own format of exports: a folder with JSON documents and files. docs/reference/imports.md describes it.
 
 mod accounts;
 mod export;

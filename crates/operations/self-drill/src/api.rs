@@ -34,7 +34,7 @@ pub fn routes(drills: Drills) -> Router<App> {
         .on(Method::POST, "/judges/{source_id}", ("drills.judge", judge_summary), judge)
         .finish(
             "Alphorn drill API",
-            "For administrators, operators and people with alert roles: see docs/cluster.md.",
+            "For administrators, operators and people with alert roles: see docs/operate/failover-drills.md.",
         )
         .layer(Extension(drills))
 }

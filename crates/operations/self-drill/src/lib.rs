@@ -1,5 +1,5 @@
 //! Layer 4: self-drills. A production cluster drains or kills one of its own machines, and a watcher on another machine
-//! measures what clients notice. `docs/cluster.md` describes what operators see, and decision 0086 the design.
+//! measures what clients notice. `docs/operate/failover-drills.md` describes what operators see, and decision 0086 the design.
 //!
 //! The *coordinator* runs on one node, and announces, checks and publishes. The *executor* runs on every node, and injects
 //! the fault into its own machine. The *judge* runs in `alphorn watch`. Each step is a record of the log.

@@ -4,7 +4,7 @@ use alphorn_config::Section;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Upgrades: see docs/upgrades.md.
+/// Upgrades: see docs/operate/upgrade.md.
 #[derive(Clone, Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct UpgradeConfig {

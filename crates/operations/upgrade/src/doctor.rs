@@ -18,7 +18,8 @@ use crate::status::LACKS_REHEARSAL;
 const REBUILD_RESERVE_BYTES: u64 = 256 << 20;
 /// While people write, a healthy replica is often a few records behind.
 const REPLICA_LAG_MAX: u64 = 1_000;
-const REHEARSAL_REMEDY: &str = "run `alphorn backup rehearse` on the rehearsal machine: see docs/backups.md";
+const REHEARSAL_REMEDY: &str =
+    "run `alphorn backup rehearse` on the rehearsal machine: see docs/operate/protect-backups.md";
 
 /// The findings of `alphorn upgrade check`.
 pub(crate) async fn check(loaded: &Loaded) -> anyhow::Result<Vec<Finding>> {
@@ -94,7 +95,7 @@ pub(crate) fn obstacle_to_restart(config: &Config, status: &UpgradeStatus, force
 fn check_level(level: u32) -> Finding {
     let (version, highest) = (release::version(), release::highest_level());
     if level > highest {
-        return Finding::problem("level", feature_level::too_high(level), "see docs/upgrades.md");
+        return Finding::problem("level", feature_level::too_high(level), "see docs/operate/upgrade.md");
     }
     Finding::good(
         "level",

@@ -7,7 +7,7 @@ metadata:
   labels: {{- include "alphorn.labels" . | nindent 4 }}
 stringData:
   alphorn.toml: {{ .Values.config | quote }}
-  # The settings of docs/nats.md.
+  # The settings of docs/install/own-nats.md.
   nats.conf: |
     server_name: $SERVER_NAME
     listen: "0.0.0.0:4222"

@@ -1,4 +1,4 @@
-/** What people sign for approvals. docs/approval-proofs.md defines the format. */
+/** What people sign for approvals. docs/reference/approval-proofs.md defines the format. */
 import type { components } from "./api.gen.ts";
 
 export type Schemas = components["schemas"];

@@ -1,4 +1,4 @@
-/** The cryptography of the review queue: docs/record-formats.md defines the formats. It uses neither the SDK nor the server. */
+/** The cryptography of the review queue: docs/reference/record-formats.md defines the formats. It uses neither the SDK nor the server. */
 import {
     Base64EncodedPkMessage,
     Curve25519PublicKey,

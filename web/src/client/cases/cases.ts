@@ -1,4 +1,4 @@
-/** Cases: their API, and the signatures of this device. docs/case-proofs.md defines what is signed. */
+/** Cases: their API, and the signatures of this device. docs/reference/case-proofs.md defines what is signed. */
 import type { MatrixClient } from "matrix-js-sdk";
 import { decode, encode, sha256, signingTime, urlSafe, visibleText, type Jws } from "../approvals/statements.ts";
 import { sendToRecords } from "../compliance/api.ts";

@@ -1,4 +1,4 @@
-/** Checks a message against the organisation's rules, and asks the user if one applies (docs/retention.md). */
+/** Checks a message against the organisation's rules, and asks the user if one applies (docs/reference/content-rules.md). */
 import { useEffect } from "react";
 import type { AlphornClient } from "../../client/client.ts";
 import { contentChecksOf } from "../../client/compliance/contentChecks.ts";

@@ -1,4 +1,4 @@
-//! When each report is due. `docs/approvals.md` names the sources. No deadline is extended for a weekend or holiday.
+//! When each report is due. `docs/reference/evidence.md` names the sources. No deadline is extended for a weekend or holiday.
 
 use alphorn_model::{
     TimestampMs,

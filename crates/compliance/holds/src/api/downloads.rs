@@ -13,7 +13,7 @@ use crate::{ExportCursor, ExportPage};
 
 pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
     let about_export = "Streams everything that a hold covers as JSON Lines (`application/x-ndjson`, not one JSON value), and \
-                        records that in the audit log. docs/record-formats.md defines the lines.";
+                        records that in the audit log. docs/reference/record-formats.md defines the lines.";
     let about_file = "Streams a file that a hold covers (`application/octet-stream`, not JSON), even if it was deleted, and \
                       records that in the audit log.";
     api.on_download("/holds/{hold_id}/export", ("holds.exportHold", about_export), get(export)).on_download(

@@ -1,4 +1,4 @@
-//! What the sealed archive requires of rooms (`docs/archive.md`).
+//! What the sealed archive requires of rooms (`docs/records/how-the-archive-works.md`).
 
 use alphorn_domain::{MembershipChange, NewEvent, NewRoom};
 use alphorn_model::{

@@ -1,4 +1,4 @@
-//! What the class of a room allows, and which class a new room gets (`docs/retention.md`).
+//! What the class of a room allows, and which class a new room gets (`docs/reference/retention.md`).
 
 use std::collections::BTreeSet;
 

@@ -230,7 +230,7 @@ impl Cluster {
         };
         if has_gap(mirror) || source_first > mirror.state.last_sequence + 1 {
             return Err(cluster_error(
-                "this site has missed records that the other site has trimmed: see \"Trimming the log\" in docs/cluster.md",
+                "this site has missed records that the other site has trimmed: see docs/operate/trim-the-log.md",
             ));
         }
         Ok(())

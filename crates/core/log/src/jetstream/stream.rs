@@ -180,7 +180,7 @@ fn check(shared: &SharedState, info: &Info, applied: Seq) -> Result<(), String> 
     if found.sealed {
         return Err(
             "another site was promoted, and this log is sealed: `alphorn cluster lost` at that site lists the records \
-                    that were not replicated; this site can become a standby site (docs/cluster.md)"
+                    that were not replicated; this site can become a standby site (docs/operate/switch-sites.md)"
                 .to_owned(),
         );
     }

@@ -1,4 +1,4 @@
-//! Facts about the sealed archive (`docs/archive.md`).
+//! Facts about the sealed archive (`docs/records/how-the-archive-works.md`).
 
 use serde::{Deserialize, Serialize};
 
@@ -24,7 +24,7 @@ pub struct KeyGap {
 }
 
 /// A fact about the sealed archive. The aggregate is the archive's account, or the supervisor's for facts about
-/// supervision (`docs/archive.md`).
+/// supervision (`docs/records/how-the-archive-works.md`).
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ArchiveFact {

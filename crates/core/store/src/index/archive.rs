@@ -1,4 +1,4 @@
-//! The accounts that the engine keeps in archived rooms, and protects from changes (`docs/archive.md`).
+//! The accounts that the engine keeps in archived rooms, and protects from changes (`docs/records/how-the-archive-works.md`).
 
 use alphorn_model::{TimestampMs, alert::Language, fact::ArchiveFact};
 

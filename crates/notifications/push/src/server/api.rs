@@ -68,7 +68,10 @@ fn document() -> Value {
     let about =
         ("push.listUnreachable", "Returns the people without a connected device. Only for administrators.");
     add(Method::GET, "/unreachable", about, OperationTypes::of::<Page, Empty, Unreachable>(true));
-    document.finish("Alphorn push API", "Shows and tests which devices ring. See docs/channels.md.")
+    document.finish(
+        "Alphorn push API",
+        "Shows and tests which devices ring. See docs/alerts/make-devices-ring.md.",
+    )
 }
 
 /// Your devices.

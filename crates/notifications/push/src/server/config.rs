@@ -4,7 +4,7 @@ use alphorn_config::{Check, Config, Section};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Notifications for phones and browsers: see docs/channels.md.
+/// Notifications for phones and browsers: see docs/alerts/make-devices-ring.md.
 #[derive(Clone, Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct PushConfig {

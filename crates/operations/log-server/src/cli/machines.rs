@@ -99,7 +99,7 @@ fn public_address_warning(url: Option<&str>, machine: IpAddr) -> String {
     url.filter(|url| address_of(url) == Some(machine)).map_or_else(String::new, |url| {
         format!(
             "\nWarning: {url} leads only to this machine, so links and new devices will fail while it is down. Use an \
-             address that leads to all machines: see \"The public address\" in docs/cluster.md.\n"
+             address that leads to all machines: see docs/install/load-balancer.md.\n"
         )
     })
 }
@@ -121,7 +121,8 @@ async fn create_cluster(
 
 /// Reads the cluster of this machine.
 fn local(data_dir: &Path) -> anyhow::Result<LocalCluster> {
-    LocalCluster::read(data_dir)?.context("this cluster uses NATS servers of your own: see docs/nats.md")
+    LocalCluster::read(data_dir)?
+        .context("this cluster uses NATS servers of your own: see docs/install/own-nats.md")
 }
 
 /// `alphorn cluster token`

@@ -19,7 +19,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const SEARCH_ATTEMPTS: u32 = 10;
 const NOT_PROMOTED: &str = "this site was not promoted";
 const WAY_BACK: &str = "This site is active now, and has no standby site. Turn the other site into one at once: see \
-                        \"Changing the site\" in docs/cluster.md.";
+                        docs/operate/site-drill.md.";
 
 pub(super) async fn promote(config: &Config, output: Output) -> anyhow::Result<()> {
     let data_dir = &config.data_dir;
