@@ -86,6 +86,20 @@ fn clients_that_trust_the_private_authority_can_connect_with_tls() {
 }
 
 #[test]
+fn a_client_that_sends_too_much_with_http2_learns_why_it_is_refused() {
+    let (server, file) = (Running::start(&[]), tempfile::NamedTempFile::new().unwrap());
+    file.as_file().set_len(8 << 20).unwrap();
+    let mut curl = std::process::Command::new("curl");
+    curl.args(["--http2", "--noproxy", "*", "--header", "Expect:", "--request", "POST"]);
+    curl.args(["--write-out", " %{http_version} %{http_code} %{size_upload}"]);
+    curl.arg("--cacert").arg(server.data_dir().join("tls/ca.pem")).arg("--upload-file").arg(file.path());
+    curl.arg(format!("https://localhost:{}/_matrix/client/v3/login", server.encrypted().port()));
+    let output = curl.output().unwrap();
+    let text = String::from_utf8_lossy(&output.stdout);
+    assert!(text.contains("M_TOO_LARGE") && text.ends_with(" 2 413 8388608"), "{output:?}");
+}
+
+#[test]
 fn a_second_start_keeps_name_key_and_authority() {
     let mut server = Running::start(&["--server-name", "chat.example"]);
     let read = |server: &Running, name: &str| std::fs::read(server.data_dir().join(name)).unwrap();

@@ -226,9 +226,9 @@ fn respond(
     if let Some(certificate) = slot.certificate.get() {
         request.extensions_mut().insert(certificate.clone());
     }
-    // Clients with `Expect: 100-continue` do not send a refused body, and HTTP/2 can close a single stream.
-    let must_read_body =
-        request.version() < Version::HTTP_2 && !request.headers().contains_key(header::EXPECT);
+    // Clients with `Expect: 100-continue` do not send a refused body.
+    let sends_body = !request.headers().contains_key(header::EXPECT);
+    let is_http1 = request.version() < Version::HTTP_2;
     let adds_strict_transport = encrypted && !headers::is_to_localhost(request.uri(), request.headers());
     // The router has taken the request before the future is created, which would otherwise keep the memory for it.
     let handler = Box::pin(server.router.clone().call(request));
@@ -238,6 +238,8 @@ fn respond(
         if response.status() == StatusCode::SWITCHING_PROTOCOLS {
             activity.upgraded();
         }
+        // HTTP/2 can reset a single stream, but some clients that are still uploading report that instead of the response.
+        let must_read_body = sends_body && (is_http1 || response.status() == StatusCode::PAYLOAD_TOO_LARGE);
         let unread_body = activity.take_unread_body().filter(|_| must_read_body);
         if let Some(unread_body) = unread_body {
             Box::pin(discard_body(unread_body)).await;
