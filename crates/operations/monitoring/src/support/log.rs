@@ -1,6 +1,6 @@
 //! Log lines for a support bundle. Fields that are not listed here are omitted.
 
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 use super::Filter;
 
@@ -91,6 +91,9 @@ pub fn log_line(line: &str, filter: &Filter) -> Value {
 }
 
 fn field(name: &str, value: Value, filter: &Filter) -> Option<Value> {
+    if name == "spans" {
+        return request_span(&value, filter).map(|span| Value::Array(vec![span]));
+    }
     let Value::String(text) = value else {
         return (NUMBERS.contains(&name) && (value.is_number() || value.is_boolean())).then_some(value);
     };
@@ -103,6 +106,18 @@ fn field(name: &str, value: Value, filter: &Filter) -> Option<Value> {
         _ => filter.identifier(&text, IDENTIFIERS.iter().find(|(field, _)| *field == name)?.1),
     };
     Some(text.into())
+}
+
+/// Returns the span of the request. Those of libraries can contain anything.
+fn request_span(spans: &Value, filter: &Filter) -> Option<Value> {
+    let span = spans.as_array()?.iter().find(|span| span["name"] == "request")?;
+    let mut result = json!({ "name": "request", "id": span["id"].as_u64()? });
+    for name in ["method", "route"] {
+        if let Some(value) = field(name, span[name].clone(), filter) {
+            result[name] = value;
+        }
+    }
+    Some(result)
 }
 
 /// Messages are constants, some of them of one word. Only that of a panic has a variable part, which support needs.

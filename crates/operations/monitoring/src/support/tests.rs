@@ -1,6 +1,6 @@
 //! Only text of the program passes.
 
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::*;
 
@@ -35,4 +35,17 @@ fn unlisted_fields_are_omitted() {
         json!({"level": "WARN", "route": "/sync", "user": "anna", "pin": 1234, "seq": 7, "status": ["x"]});
     let expected = json!({"level": "WARN", "route": "/sync", "user": filter.hash("anna"), "seq": 7, "omitted_fields": 2});
     assert_eq!(log_line(&line.to_string(), &filter), expected);
+}
+
+#[test]
+fn only_the_listed_fields_of_the_span_of_a_request_remain() {
+    let filter = filter();
+    let convert = |spans| log_line(&json!({ "spans": Value::Array(spans) }).to_string(), &filter);
+    let other = json!({"name": "login", "id": 1234, "user": "anna"});
+    let request = json!({"name": "request", "id": 4, "method": "SECRET", "route": "/sync", "token": "x"});
+    let expected = json!({"name": "request", "id": 4, "method": filter.hash("SECRET"), "route": "/sync"});
+    assert_eq!(convert(vec![other.clone(), request]), json!({"spans": [expected]}));
+    for span in [other, json!("anna"), json!({"name": "request", "id": "anna"})] {
+        assert_eq!(convert(vec![span]), json!({"omitted_fields": 1}));
+    }
 }
