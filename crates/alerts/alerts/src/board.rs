@@ -37,7 +37,7 @@ pub struct Summary {
     sender: Person,
     /// When it was sent.
     raised_at: TimestampMs,
-    /// Whether a node accepted it without the confirmation of a majority, in its emergency journal.
+    /// Whether a node accepted it without the confirmation of a majority, in its alert journal.
     journaled: bool,
     /// When it ends by itself.
     expires_at: TimestampMs,

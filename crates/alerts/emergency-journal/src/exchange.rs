@@ -141,7 +141,7 @@ impl Exchange {
                 continue;
             }
             if let Err(error) = self.journal.receive(entries).await {
-                tracing::warn!(%error, "could not store the emergency journal of another node");
+                tracing::warn!(%error, "could not store the alert journal of another node");
             } else if let Some(peer) = self.peers.lock().get_mut(&run) {
                 peer.received = up_to;
             }
@@ -189,7 +189,7 @@ impl Exchange {
             )
             .await
         {
-            tracing::warn!(%error, "could not send the emergency journal to other nodes");
+            tracing::warn!(%error, "could not send the alert journal to other nodes");
         }
     }
 

@@ -219,7 +219,7 @@ impl Journal {
             matches!(fact, Fact::Alert(AlertFact::Raised { plan, drill, .. }) if *drill || plan.severity != Severity::Critical)
         });
         if is_ordinary_alert && self.entries.lock().bytes >= ORDINARY_BYTES_MAX {
-            let message = "the rest of the emergency journal is reserved for critical alerts";
+            let message = "the rest of the alert journal is reserved for critical alerts";
             return Err(Refusal::writes_unavailable(message).into());
         }
         self.add(vec![entry])
@@ -240,7 +240,7 @@ impl Journal {
             return Err(Refusal::new(ErrorCode::TooLarge, "request too large").into());
         }
         if self.entries.lock().bytes + sizes.iter().sum::<usize>() > BYTES_MAX {
-            return Err(Refusal::writes_unavailable("the emergency journal is full").into());
+            return Err(Refusal::writes_unavailable("the alert journal is full").into());
         }
         // Entries are applied first, so that the journal never has one that cannot be applied.
         let mut overlay = self.take_overlay(&mut storage)?;
@@ -249,12 +249,12 @@ impl Journal {
             overlay.0.apply(entry)?;
         }
         storage.file.append(&new.iter().collect::<Vec<_>>()).map_err(|error| {
-            tracing::error!(%error, "could not write the emergency journal");
-            Refusal::writes_unavailable("the emergency journal cannot be written")
+            tracing::error!(%error, "could not write the alert journal");
+            Refusal::writes_unavailable("the alert journal cannot be written")
         })?;
         storage.overlay = on_log.is_empty().then_some(overlay);
         if self.is_empty() {
-            tracing::warn!("alerts use the emergency journal until the log has their records");
+            tracing::warn!("alerts use the alert journal until the log has their records");
         }
         new.into_iter().zip(sizes).for_each(|(entry, bytes)| self.entries.lock().push(entry, bytes));
         self.changes.send_replace(());
@@ -273,7 +273,7 @@ impl Journal {
         let remaining = self.all();
         if remaining.is_empty() {
             storage.overlay = None;
-            tracing::info!("the log has all records of the emergency journal");
+            tracing::info!("the log has all records of the alert journal");
         }
         if storage.file.lines > 2 * remaining.len() {
             let remaining: Vec<_> = remaining.iter().map(Arc::as_ref).collect();

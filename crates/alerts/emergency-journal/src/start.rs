@@ -52,7 +52,7 @@ pub async fn start(
     }
     let key = JournalKey(Zeroizing::new(STANDARD.encode(key.seed.as_slice())));
     let journal = Journal::open(path, Box::new(key), engine.store().clone(), engine.notifier());
-    let journal = Arc::new(journal.context("cannot read the emergency journal")?);
+    let journal = Arc::new(journal.context("cannot read the alert journal")?);
     engine.set_fallback(Arc::<Journal>::clone(&journal));
     let counted = Arc::clone(&journal);
     node.metrics.collect(move |registry| {

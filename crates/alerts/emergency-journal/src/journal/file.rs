@@ -43,7 +43,7 @@ impl JournalFile {
         if damaged > 0 {
             let copy = path.with_extension("damaged");
             std::fs::copy(&path, &copy)?;
-            tracing::warn!(damaged, copy = %copy.display(), "skipped unreadable lines of the emergency journal");
+            tracing::warn!(damaged, copy = %copy.display(), "skipped unreadable lines of the alert journal");
         }
         Ok((Self { lines: lines().count(), path, seal }, entries))
     }

@@ -30,9 +30,7 @@ pub(crate) async fn transfer(engine: &Engine, journal: &Arc<Journal>) {
         let is_transferred = !engine.is_behind()
             && transfer
                 .await
-                .inspect_err(
-                    |error| tracing::warn!(%error, "could not transfer the emergency journal, retrying"),
-                )
+                .inspect_err(|error| tracing::warn!(%error, "could not transfer the alert journal, retrying"))
                 .is_ok();
         // A node that cannot write may still receive the records of others.
         let applied = Some(engine.notifier().applied());
