@@ -76,7 +76,7 @@ async fn a_server_can_become_a_cluster_and_a_standalone_server_again() {
     let first = || Server::builder().home(home.path()).address(address).config(&cluster(&nats, 1));
     let node = first().prepare().unwrap();
     assert!(refusal(&node.run(&["serve"])).contains("cluster init"));
-    assert!(success(&node.run(&["cluster", "init", "--replicas", "1"])).contains("1 files"));
+    assert!(success(&node.run(&["cluster", "init", "--replicas", "1"])).contains("1 file of"));
     assert!(refusal(&node.run(&["cluster", "init", "--replicas", "1"])).contains("has a log already"));
     drop(node);
     let mut node = first().try_start().await.unwrap();
@@ -98,7 +98,7 @@ async fn a_server_can_become_a_cluster_and_a_standalone_server_again() {
     drop(node);
     let node = first().prepare().unwrap();
     success(&node.run(&["store", "check"]));
-    assert!(success(&node.run(&["cluster", "leave"])).contains("1 files"));
+    assert!(success(&node.run(&["cluster", "leave"])).contains("1 file."));
     drop(node);
     let standalone = Server::builder().standalone().home(home.path()).address(address).start().await;
     success(&standalone.run(&["store", "check"]));

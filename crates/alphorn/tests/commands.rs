@@ -183,7 +183,7 @@ fn a_backup_of_a_running_server_is_restored_completely() {
     }
     assert_eq!(run_json(&restored, &["store", "check"])["problems"], json!([]));
     std::fs::write(restored.join(media_file), "some text in a lie!").unwrap();
-    assert!(run_refused(&restored, &["store", "check"]).contains("the store has 1 problems"));
+    assert!(run_refused(&restored, &["store", "check"]).contains("the store has 1 problem:"));
     let again = Running::start_on(&restored, &FAST_HASHES);
     assert!(again.announcement().contains("Alphorn is running for chat.example"));
     assert!(!again.announcement().contains("no administrator"));

@@ -4,7 +4,7 @@ use crate::arguments::{ClassRequest, HoldRequest, RoleRequest};
 use alphorn_config::Config;
 use alphorn_host::control::execute;
 use alphorn_host::output::{Output, print};
-use alphorn_host::show::{items, table, text, timestamp};
+use alphorn_host::show::{counted, items, table, text, timestamp};
 use serde_json::Value;
 
 use crate::control::ControlRequest;
@@ -47,12 +47,12 @@ pub fn hold(config: &Config, output: Output, request: &HoldRequest) -> anyhow::R
         HoldRequest::Place { .. } => format!(
             "The hold {} is in force in {} since {}. Releasing it takes two records managers: see `alphorn role list`.\n{}",
             text(result, "hold_id"),
-            count(&result["rooms"], "room"),
+            counted(&result["rooms"], "room"),
             timestamp(result, "placed_at_ms"),
             unreadable_rooms(&result["held_rooms"])
         ),
         _ => {
-            format!("A release would destroy {}, and {}.\n", amount(result), count(&result["files"], "file"))
+            format!("A release would destroy {}, and {}.\n", amount(result), counted(&result["files"], "file"))
         }
     })
 }
@@ -101,7 +101,10 @@ pub fn class(config: &Config, output: Output, request: &ClassRequest) -> anyhow:
                 table(headings, items(result, "classes").map(class_row).collect())
             }
             ClassRequest::Disposal { .. } if result["stopped_of"].is_null() => {
-                format!("The lifetimes of classes have destroyed {} messages today.\n", result["destroyed"])
+                format!(
+                    "The lifetimes of classes have destroyed {} today.\n",
+                    counted(&result["destroyed"], "message")
+                )
             }
             ClassRequest::Disposal { .. } => format!(
                 "The disposal has stopped after {} of {} messages in a day. Add --resume to continue.\n",
@@ -136,9 +139,5 @@ fn class_row(listed: &Value) -> [String; 9] {
 /// Describes the messages of a preview.
 fn amount(preview: &Value) -> String {
     let bound = if preview["is_partial"] == true { "at least " } else { "" };
-    format!("{bound}{} in {}", count(&preview["messages"], "message"), count(&preview["rooms"], "room"))
-}
-
-fn count(number: &Value, noun: &str) -> String {
-    format!("{number} {noun}{}", if *number == 1 { "" } else { "s" })
+    format!("{bound}{} in {}", counted(&preview["messages"], "message"), counted(&preview["rooms"], "room"))
 }

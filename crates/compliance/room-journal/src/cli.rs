@@ -4,6 +4,7 @@ use alphorn_config::Config;
 use alphorn_config::time::format_time;
 use alphorn_host::control::client;
 use alphorn_host::output::Output;
+use alphorn_host::show::counted;
 use alphorn_model::alert::Language;
 use alphorn_object_storage::arguments::{absolute, s3_access};
 use alphorn_room_journal_format::{Hash, PublicKey};
@@ -139,7 +140,7 @@ fn describe(status: &Status) -> String {
         ("target", format!("{}, every {} s", plan.target, plan.interval_seconds)),
         ("lock", lock.to_owned()),
         ("timestamps", or_none(timestamps)),
-        ("entries", format!("{} in {} segments", status.entries, status.segments)),
+        ("entries", format!("{} in {}", status.entries, counted(status.segments, "segment"))),
         ("complete up to", or_none(status.complete_until_ms.map(format_time))),
         ("last head", or_none(status.last_head.clone())),
         ("public key", plan.public_key.clone()),

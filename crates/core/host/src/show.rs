@@ -1,5 +1,7 @@
 //! Formats results as readable text.
 
+use std::fmt::Display;
+
 use serde_json::Value;
 use time::OffsetDateTime;
 
@@ -11,6 +13,12 @@ pub fn text(value: &Value, field: &str) -> String {
         Some(Value::String(text)) => text.chars().map(|c| if c.is_control() { '?' } else { c }).collect(),
         Some(other) => other.to_string(),
     }
+}
+
+/// Formats a number with a noun that has a regular plural: "1 file", "2 files".
+pub fn counted(number: impl Display, noun: &str) -> String {
+    let number = number.to_string();
+    format!("{number} {noun}{}", if number == "1" { "" } else { "s" })
 }
 
 /// Returns whether a field is true.

@@ -18,6 +18,7 @@ use alphorn_host::data_dir::DataDir;
 use alphorn_host::output::Output;
 use alphorn_host::progress::Progress;
 use alphorn_host::services::Services;
+use alphorn_host::show::counted;
 use alphorn_host::{identity, services};
 use alphorn_log::jetstream::Names;
 use alphorn_log::jetstream::{Cluster, TrimOutcome};
@@ -101,9 +102,9 @@ async fn init(config: &Config, output: Output, replicas: usize) -> anyhow::Resul
     });
     output.print(&result, |_| {
         format!(
-            "Created the cluster {:?} for {}, with {} records and {} files of this server.\nStart all nodes with `alphorn \
+            "Created the cluster {:?} for {}, with {} records and {} of this server.\nStart all nodes with `alphorn \
              serve`, each with its own `cluster.node` and data directory.\n",
-            config.cluster.name, created.server_name, created.records, created.files
+            config.cluster.name, created.server_name, created.records, counted(created.files, "file")
         )
     })
 }
@@ -266,8 +267,9 @@ async fn leave(config: &Config, output: Output, without_files: bool) -> anyhow::
     let result = json!({ "records": records, "files": files, "losses": Vec::from_iter(losses.lines()) });
     output.print(&result, |_| {
         let next = if is_managed { "Start it again." } else { "Remove `cluster.nats` from its configuration before you start it." };
+        let files = counted(files, "file");
         format!(
-            "This is now a standalone server with {records} records. {files} files were copied.\n{losses}{next} Do not start the other \
+            "This is now a standalone server with {records} records. Copied {files}.\n{losses}{next} Do not start the other \
              nodes again.\n"
         )
     })
@@ -290,8 +292,10 @@ async fn save_replica(
     let (files, lost) = media::fetch_missing(&folder.path(DATABASE), folder.root(), &storage, output).await?;
     let mut losses = String::new();
     if !lost.is_empty() {
-        losses +=
-            &format!("{} files are NOT on this machine; `alphorn store check` lists them.\n", lost.len());
+        losses += &format!(
+            "NOT on this machine: {}, which `alphorn store check` lists.\n",
+            counted(lost.len(), "file")
+        );
     }
     if let Some(replica) = replica
         && let count @ 1.. = records_after(&replica, &names.stream(), records)?

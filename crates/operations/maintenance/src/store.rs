@@ -8,6 +8,7 @@ use alphorn_host::cluster;
 use alphorn_host::data_dir::{DataDir, DataDirError};
 use alphorn_host::output::Output;
 use alphorn_host::progress::Progress;
+use alphorn_host::show::counted;
 use alphorn_store::maintenance;
 use alphorn_store::maintenance::CheckReport;
 use anyhow::Context as _;
@@ -134,7 +135,7 @@ pub fn check(config: &Config, output: Output) -> anyhow::Result<()> {
     };
     let result = json!({ "records": report.records, "problems": problems });
     output.print(&result, |result| report_text(result, report.records))?;
-    anyhow::ensure!(problems.is_empty(), "the store has {} problems: {remedy}", problems.len());
+    anyhow::ensure!(problems.is_empty(), "the store has {}: {remedy}", counted(problems.len(), "problem"));
     Ok(())
 }
 

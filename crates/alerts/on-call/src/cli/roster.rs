@@ -1,7 +1,7 @@
 //! Prints what the import of a roster changes.
 
 use alphorn_alerts::Zone;
-use alphorn_host::show::{items, table, text};
+use alphorn_host::show::{counted, items, table, text};
 use alphorn_rosters::column_letters;
 use serde_json::Value;
 
@@ -99,9 +99,9 @@ pub(super) fn roster(result: &Value) -> String {
     });
     let previous = previous.unwrap_or_default();
     format!(
-        "{}: {} shifts added, {} removed\n{previous}\n{}\n{}\n{}\n{}\n{}{skipped}",
+        "{}: {} added, {} removed\n{previous}\n{}\n{}\n{}\n{}\n{}{skipped}",
         period(&result["period"]).join(" to "),
-        result["added"],
+        counted(&result["added"], "shift"),
         result["removed"],
         shifts(result, period),
         columns(result),

@@ -10,6 +10,7 @@ use alphorn_host::backend::MEDIA;
 use alphorn_host::data_dir::{make_private_folder, read_text, write_file};
 use alphorn_host::installed;
 use alphorn_host::output::Output;
+use alphorn_host::show::counted;
 use alphorn_host::show::text;
 use alphorn_maintenance::{archive, files};
 use alphorn_media::BlobKey;
@@ -56,8 +57,9 @@ pub(super) fn export(config: &Config, output: Output, name: &str, dir: &Path) ->
     output.print(&result, |_| {
         let missing = missing_files.iter().map(|id| format!("warning: this machine lacks the file {id}\n"));
         format!(
-            "Wrote {entries} entries and {files} files about {user_id} to {}.\n{}\
+            "Wrote {entries} entries and {} about {user_id} to {}.\n{}\
              Only the person can add the text of encrypted messages, in their settings under \"What is kept about me\".\n",
+            counted(files, "file"),
             dir.display(),
             missing.collect::<String>(),
         )

@@ -10,6 +10,7 @@ use alphorn_host::cluster::is_node;
 use alphorn_host::data_dir::DataDir;
 use alphorn_host::output::Output;
 use alphorn_host::services::Services;
+use alphorn_host::show::counted;
 use alphorn_host::{identity, installed, logging, services};
 use anyhow::Context as _;
 use serde_json::json;
@@ -82,13 +83,13 @@ pub(super) async fn create(
     });
     output.print(&result, |_| {
         format!(
-            "{} is now a cluster of one machine, with all its data ({} records, {} files).\n{}\n\
+            "{} is now a cluster of one machine, with all its data ({} records, {}).\n{}\n\
              Install Alphorn on two other machines. On the second one, run:\n  alphorn cluster join {address} --token {second}\n\
              On the third one, run:\n  alphorn cluster join {address} --token {third}\n\
              Each token works once, within an hour. `alphorn cluster token` creates another one.\n{}",
             log.server_name,
             log.records,
-            log.files,
+            counted(log.files, "file"),
             start_instructions(services),
             public_address_warning(config.public_base_url.as_deref(), address),
         )

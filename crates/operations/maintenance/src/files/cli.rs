@@ -6,6 +6,7 @@ use alphorn_config::Config;
 use alphorn_host::control::client;
 use alphorn_host::output::Output;
 use alphorn_host::progress::Progress;
+use alphorn_host::show::counted;
 use alphorn_object_storage::Target;
 use alphorn_object_storage::arguments::s3_access;
 use anyhow::Context as _;
@@ -70,7 +71,7 @@ fn describe(status: &Status) -> String {
         None if status.is_cluster => "on the log servers".to_owned(),
         None => "in the data directory".to_owned(),
     };
-    let amount = format!("{} files with {}", status.files, size_text(status.bytes));
+    let amount = format!("{} with {}", counted(status.files, "file"), size_text(status.bytes));
 
     if !status.is_moving {
         return format!(
@@ -123,10 +124,14 @@ fn move_files(config: &Config, output: Output, to: &str, abandons_former: bool) 
     output.print(&result, |_| {
         let lost: String =
             lost.iter().map(|id| format!("warning: the file {id} is missing or damaged\n")).collect();
-        format!("Moved {moved} files. {}{lost}", describe(&status))
+        format!("Moved {}. {}{lost}", counted(moved, "file"), describe(&status))
     })?;
 
-    anyhow::ensure!(lost.is_empty(), "{} files could not be moved: {LOST_FILES_REMEDY}", lost.len());
+    anyhow::ensure!(
+        lost.is_empty(),
+        "{} could not be moved: {LOST_FILES_REMEDY}",
+        counted(lost.len(), "file")
+    );
     Ok(())
 }
 

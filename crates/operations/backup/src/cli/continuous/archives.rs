@@ -9,6 +9,7 @@ use alphorn_host::backend::{DATABASE, MEDIA};
 use alphorn_host::data_dir::{DataDir, make_private_folder, write_file};
 use alphorn_host::identity;
 use alphorn_host::output::Output;
+use alphorn_host::show::counted;
 use alphorn_maintenance::archive;
 use alphorn_model::{Clock as _, SystemClock, SystemEntropy, TimestampMs, secret};
 use alphorn_object_storage::arguments::{absolute, s3_access};
@@ -149,13 +150,13 @@ pub(super) fn rehearse(
     result["reported"] = Value::Bool(sent.is_ok());
     output.print(&result, |_| match report.restored_to_ms.filter(|_| problem.is_none()) {
         Some(at) => format!(
-            "Restored {} in {:.1} s: {} records, all tables, {} files and the canary are correct.\n\
+            "Restored {} in {:.1} s: {} records, all tables, {} and the canary are correct.\n\
              Without these checks, the database took {:.1} s.\n\
              The server now compares the digest with its log: see `alphorn backup status` there.\n",
             format_time(at),
             report.duration_ms as f64 / 1_000.0,
             report.records,
-            report.files,
+            counted(report.files, "file"),
             report.restore_ms.unwrap_or(report.duration_ms) as f64 / 1_000.0
         ),
         None => String::new(),
