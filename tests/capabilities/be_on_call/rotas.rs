@@ -27,7 +27,8 @@ async fn each_step_reaches_whoever_is_on_duty_then_and_never_nobody() {
     assert_eq!(recipients(&providers, "First", 1).await, [number(0)]);
 
     let note = json!({ "text": "Bed 4 is unstable" });
-    cleo.put(&format!("{ROTA}/note"), note.clone()).await.expect_error(403, "M_FORBIDDEN");
+    let refusal = cleo.put(&format!("{ROTA}/note"), note.clone()).await.expect_error(403, "M_FORBIDDEN");
+    assert_eq!(refusal["error"], "this needs a person who is on duty");
     anna.put(&format!("{ROTA}/note"), note).await.expect_ok();
     run(&server, &format!("oncall override icu nurse1 {} {} --from officer", time(-1), time(2))).await;
     server.kill();

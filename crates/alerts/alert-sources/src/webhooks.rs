@@ -4,7 +4,7 @@ pub(crate) mod sending;
 
 use alphorn_alert_tables::prelude::*;
 use alphorn_alerts::{
-    access::require,
+    access::{needs, require},
     commands::{audit, conflict},
     plan::check_id,
     principal::Principal,
@@ -38,7 +38,7 @@ pub(crate) async fn save(
     })?;
     let salt = secret::alphanumeric(principal.engine.entropy(), 32);
     let decision = principal.decide(Aggregate::Server, move |reader, context| {
-        require(context.access.can_export())?;
+        require(context.access.can_export(), needs::PLANNER_AND_OFFICER)?;
         let before = reader.webhook(&id)?;
         if before.is_none() && reader.webhooks()?.len() >= WEBHOOKS_MAX {
             return Err(conflict("there are too many webhooks: delete some of them").into());
@@ -68,7 +68,7 @@ async fn act(
     fact: fn(String) -> WebhookFact,
 ) -> Result<(), Refusal> {
     let decision = principal.change(Aggregate::Server, move |reader, context| {
-        require(context.access.can_export())?;
+        require(context.access.can_export(), needs::PLANNER_AND_OFFICER)?;
         reader.webhook(&id)?.ok_or_else(|| Refusal::not_found("webhook not found"))?;
         Ok(vec![Fact::Webhook(fact(id.clone())), audit(context.action(name, &id))])
     });
@@ -121,7 +121,7 @@ pub struct WebhookList {
 /// If the person lacks permission.
 pub async fn list(principal: &Principal) -> Result<WebhookList, Refusal> {
     let read = principal.read(|reader, context| {
-        require(context.access.can_see_setup())?;
+        require(context.access.can_see_setup(), needs::SETUP_READER)?;
         let (can_edit, mut webhooks) = (context.access.can_export(), Vec::new());
         for mut stored in reader.webhooks()? {
             if !can_edit {

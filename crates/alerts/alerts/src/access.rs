@@ -1,5 +1,7 @@
 //! Who can do what with alerts. All endpoints and commands ask here.
 
+pub mod needs;
+
 use alphorn_alert_tables::{Alert, Incident, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{
@@ -42,6 +44,12 @@ pub enum IncidentRight {
 }
 
 impl IncidentRight {
+    /// Refuses a request unless this right includes the needed one.
+    pub fn check(self, needed: Self) -> Result<(), Refusal> {
+        let who = if needed == Self::Lead { needs::INCIDENT_LEAD } else { needs::INCIDENT_MEMBER };
+        require(self >= needed, who)
+    }
+
     /// Returns the right that a change needs.
     pub fn needed_for(change: &IncidentChange, author: &str) -> Self {
         match change {
@@ -52,9 +60,9 @@ impl IncidentRight {
     }
 }
 
-/// Refuses a request unless it is permitted.
-pub fn require(is_permitted: bool) -> Result<(), Refusal> {
-    if is_permitted { Ok(()) } else { Err(Refusal::forbidden("your alert roles do not allow this")) }
+/// Refuses a request unless it is permitted. `needed` is one of [`needs`].
+pub fn require(is_permitted: bool, needed: &str) -> Result<(), Refusal> {
+    if is_permitted { Ok(()) } else { Err(Refusal::forbidden(format!("this needs {needed}"))) }
 }
 
 /// The refusal for an alert that does not exist, or that the person must not know of.
@@ -249,7 +257,7 @@ impl Access {
     /// Returns an alert that the person can manage.
     pub(crate) fn managed_alert(&self, reader: &Reader<'_>, id: &str) -> Result<Alert, ReadError> {
         let alert = self.visible_alert(reader, id)?;
-        require(self.can_manage(&alert))?;
+        require(self.can_manage(&alert), needs::ALERT_MANAGER)?;
         Ok(alert)
     }
 }

@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::queries::Queries as _;
 use crate::{
-    access::{Access, require},
+    access::{Access, needs, require},
     audience::{check_target, first_recipients},
     chaser::next_step,
     link::{ID_CHARS, short_hash},
@@ -87,7 +87,7 @@ pub(crate) fn check_plan(
         let (_, incident) =
             incident.ok_or_else(|| Refusal::invalid_param("unknown template of incidents"))?;
         let access = Access::of(reader, user)?;
-        require(access.can_edit_templates() || access.can_send(incident.severity, None))?;
+        require(access.can_edit_templates() || access.can_send(incident.severity, None), needs::AUTHOR)?;
     }
     if let Some(officer) = &plan.duty_officer
         && template.is_none_or(|template| template.duty_officer != plan.duty_officer)
@@ -110,18 +110,20 @@ impl NewAlert {
 
     /// Returns the plan that is sent, if the sender is permitted to.
     pub fn resolve(&self, reader: &Reader<'_>, access: &Access) -> Result<Plan, ReadError> {
-        require(access.roles.sender.is_some())?;
+        require(access.roles.sender.is_some(), needs::SENDER)?;
         let template = match &self.template {
             Some(id) => {
                 let template =
                     reader.alert_template(id)?.ok_or_else(|| Refusal::not_found("template not found"))?;
-                require(access.can_send(template.severity, Some(id)))?;
+                require(access.can_send(template.severity, Some(id)), needs::TEMPLATE_SENDER)?;
                 Some(template)
             }
             None => None,
         };
         let mut plan = match (&self.plan, &template) {
-            (Some(plan), _) => require(access.can_send(plan.severity, None)).map(|()| plan.clone())?,
+            (Some(plan), _) => {
+                require(access.can_send(plan.severity, None), needs::FREE_SENDER).map(|()| plan.clone())?
+            }
             (None, Some(template)) => plan::fill(template.clone(), &self.values)?,
             (None, None) => return Err(Refusal::missing_param("expected `template` or `plan`").into()),
         };

@@ -133,7 +133,7 @@ impl Alerts {
                 });
                 if same.is_none() && !access.can_send(plan.severity, Some(&alarm.template)) {
                     return Err(Refusal::forbidden(format!(
-                        "your alert roles do not allow you to send the template of {}",
+                        "this needs the alert role sender for the template of {}",
                         alarm.number
                     ))
                     .into());

@@ -13,7 +13,7 @@ use alphorn_store::{AuditFilter, Reader};
 use serde_json::json;
 
 use crate::{
-    access::{Access, officers, require},
+    access::{Access, needs, officers, require},
     commands::{audit, conflict},
     people::is_active,
     plan::check_id,
@@ -71,7 +71,7 @@ pub async fn set_roles(engine: &Engine, actor: Actor, user: String, mut new: Rol
         let old = reader.alert_roles(&user)?;
         let (mut roles, mut proposal, mut is_unconfirmed) = (new.clone(), None, false);
         if let Some(by) = &actor.user {
-            require(Access::of(reader, by.as_str())?.can_assign_roles())?;
+            require(Access::of(reader, by.as_str())?.can_assign_roles(), needs::ADMIN)?;
             let immediate = immediate_part(&old.roles, &new, by.as_str() == user);
             is_unconfirmed = immediate != new && is_alone(reader)?;
             if immediate != new && !is_unconfirmed {
@@ -101,7 +101,7 @@ pub(crate) async fn confirm_roles(
     roles: Roles,
 ) -> Result<(), Refusal> {
     let decision = engine.decide(Aggregate::User(user.clone()), move |reader| {
-        require(Access::of(reader, &by)?.can_confirm_roles())?;
+        require(Access::of(reader, &by)?.can_confirm_roles(), needs::OFFICER_OR_ADMIN)?;
         let holder = reader.alert_roles(&user)?;
         // The change of a sole administrator applies already.
         if holder.proposal.is_none() && holder.roles == roles {

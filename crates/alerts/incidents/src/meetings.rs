@@ -4,7 +4,7 @@ use crate::incidents::{call_id, heading};
 use alphorn_alerts::api::{meetings::MeetingLink, request::Request};
 use alphorn_alerts::meetings::send_link;
 use alphorn_alerts::{
-    access::{Access, IncidentRight, require},
+    access::{Access, IncidentRight, needs, require},
     commands::conflict,
     people::is_active,
     service::Alerts,
@@ -41,7 +41,7 @@ async fn open_for_incident(
     let name = user.to_string();
     let read = alerts.engine.read(move |reader| {
         let (incident, right) = Access::of(reader, &name)?.visible_incident(reader, &id)?;
-        require(right != IncidentRight::Read)?;
+        require(right != IncidentRight::Read, needs::INCIDENT_MEMBER)?;
         let mut holders = Vec::new();
         for holder in incident.roles.iter().filter_map(|role| role.holder.clone()) {
             if holder != name && is_active(reader, &holder)? {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use alphorn_alerts::{
-    access::require,
+    access::{needs, require},
     api::request::{Request, Session},
 };
 use alphorn_http::{ApiBuilder, ApiRequest, Result, openapi::Empty};
@@ -119,13 +119,17 @@ impl ApiRequest for PortRequest {
 }
 
 async fn mail_intake(PortRequest(session, port): PortRequest) -> Result<MailStatus> {
-    session.read(|_, access| Ok(require(access.can_see_setup() || access.can_set_up_devices())?)).await?;
+    session
+        .read(|_, access| {
+            Ok(require(access.can_see_setup() || access.can_set_up_devices(), needs::SETUP_READER)?)
+        })
+        .await?;
     Ok(MailStatus { settings: port.settings(), ..port.status.lock().clone() })
 }
 
 async fn save_mail_intake(session: Session, settings: Option<MailSettings>) -> Result<Empty> {
     session.limit("alert setup")?;
-    session.read(|_, access| Ok(require(access.can_set_up_devices())?)).await?;
+    session.read(|_, access| Ok(require(access.can_set_up_devices(), needs::ADMIN)?)).await?;
     if settings.is_some() {
         session.alerts.settings.check_device_setup()?;
     }

@@ -3,7 +3,12 @@
 use std::collections::HashMap;
 
 use alphorn_alert_tables::{StoredSource, prelude::*};
-use alphorn_alerts::{access::require, api::request::BASE, link::token_hash, service::Alerts};
+use alphorn_alerts::{
+    access::{needs, require},
+    api::request::BASE,
+    link::token_hash,
+    service::Alerts,
+};
 use alphorn_engine::budget::{Caller, Subject};
 use alphorn_http::{
     ApiBuilder, ApiError, App, Json, Path, RawBody, Result, bearer_token,
@@ -198,7 +203,7 @@ async fn call_list(
     Extension(alerts): Extension<Alerts>,
     CallingSource(stored): CallingSource,
 ) -> Result<Json<CallList>> {
-    require(stored.source.format == SourceFormat::Watcher)?;
+    require(stored.source.format == SourceFormat::Watcher, needs::WATCHER)?;
     let (settings, now) = (alerts.settings.clone(), alerts.engine.now_ms());
     Ok(Json(alerts.engine.read(move |reader| CallList::read(reader, &settings, &stored, now)).await?))
 }

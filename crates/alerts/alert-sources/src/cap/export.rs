@@ -2,7 +2,11 @@
 
 use alphorn_alert_tables::{Alert, prelude::*};
 use alphorn_alerts::{
-    access::require, commands::conflict, principal::Principal, schedule::format_utc, texts::Texts,
+    access::{needs, require},
+    commands::conflict,
+    principal::Principal,
+    schedule::format_utc,
+    texts::Texts,
 };
 use alphorn_model::{
     Position, Refusal, TimestampMs,
@@ -105,7 +109,7 @@ pub async fn export(principal: &Principal, id: String, cancel: bool) -> Result<S
 /// If the person is neither officer nor auditor.
 pub async fn atom_feed(principal: &Principal) -> Result<String, Refusal> {
     let read = principal.read(|reader, context| {
-        require(context.access.can_see_all_alerts())?;
+        require(context.access.can_see_all_alerts(), needs::OFFICER_OR_AUDITOR)?;
         let mut alerts = reader.alerts(false, Position::END, FEED_ALERTS_MAX)?;
         alerts.retain(|alert| cancellation(alert).is_some());
         alerts.extend(reader.alerts(true, Position::END, FEED_ALERTS_MAX)?);

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use alphorn_alert_tables::{StoredCapSource, prelude::*};
 use alphorn_alerts::{
-    access::require,
+    access::{needs, require},
     commands::{audit, conflict},
     link::{ID_CHARS, short_hash},
     principal::Principal,
@@ -218,7 +218,7 @@ fn current(mut warning: Warning, now: TimestampMs) -> Warning {
 /// If the person is no officer, the warning no longer waits, or nothing can be written now.
 pub async fn decide(principal: &Principal, id: String, release: bool) -> Result<(), Refusal> {
     let find = move |reader: &Reader<'_>, context: &alphorn_alerts::principal::Context| {
-        require(context.access.can_decide_warnings())?;
+        require(context.access.can_decide_warnings(), needs::OFFICER)?;
         Ok(current(reader.warning(&id)?.ok_or_else(|| Refusal::not_found("warning not found"))?, context.now))
     };
     let source = principal.read(find.clone()).await?.source;
@@ -260,7 +260,7 @@ pub struct WarningList {
 /// If the person lacks permission.
 pub async fn warnings(principal: &Principal, from: Option<i64>) -> Result<WarningList, Refusal> {
     let read = principal.read(move |reader, context| {
-        require(context.access.can_see_all_alerts())?;
+        require(context.access.can_see_all_alerts(), needs::OFFICER_OR_AUDITOR)?;
         let mut waiting = Vec::new();
         for stored in reader.cap_sources()? {
             waiting.extend(reader.waiting_warnings(&stored.id, context.now, PAGE_WARNINGS)?);

@@ -2,7 +2,7 @@
 
 use alphorn_alert_tables::prelude::*;
 use alphorn_alerts::{
-    access::{Access, require},
+    access::{Access, needs, require},
     commands::{audit, conflict},
     link::token_hash,
     plan::check_id,
@@ -62,12 +62,12 @@ pub async fn save(
     let token = secret::alphanumeric(principal.engine.entropy(), 40);
     let decision = principal.decide(Aggregate::CapSource(id.clone()), move |reader, context| {
         let (access, before) = (&context.access, reader.cap_source(&id)?);
-        require(can_edit(reader, access, &source)?)?;
+        require(can_edit(reader, access, &source)?, needs::SOURCE_EDITOR)?;
         let template = reader
             .alert_template(&source.template)?
             .ok_or_else(|| Refusal::invalid_param("unknown template"))?;
         if let Some(before) = &before {
-            require(can_edit(reader, access, &before.source)?)?;
+            require(can_edit(reader, access, &before.source)?, needs::SOURCE_EDITOR)?;
         } else if reader.cap_sources()?.len() >= SOURCES_MAX {
             return Err(conflict("there are too many sources: delete some of them").into());
         }
@@ -95,9 +95,9 @@ pub async fn save(
 /// If the person lacks permission, the source is unknown, or nothing can be written now.
 pub async fn delete(principal: &Principal, id: String) -> Result<(), Refusal> {
     let decision = principal.change(Aggregate::CapSource(id.clone()), move |reader, context| {
-        require(context.access.can_see_setup())?;
+        require(context.access.can_see_setup(), needs::SETUP_READER)?;
         let stored = reader.cap_source(&id)?.ok_or_else(|| Refusal::not_found("source not found"))?;
-        require(can_edit(reader, &context.access, &stored.source)?)?;
+        require(can_edit(reader, &context.access, &stored.source)?, needs::SOURCE_EDITOR)?;
         Ok(vec![
             Fact::Cap(CapFact::Deleted {}),
             audit(context.action("alerts.delete_source", &format!("cap:{id}"))),
@@ -129,7 +129,7 @@ pub struct CapSourceList {
 /// If the person lacks permission.
 pub async fn list(principal: &Principal) -> Result<CapSourceList, Refusal> {
     let read = principal.read(|reader, context| {
-        require(context.access.can_see_setup())?;
+        require(context.access.can_see_setup(), needs::SETUP_READER)?;
         let mut sources = Vec::new();
         for stored in reader.cap_sources()? {
             let mut source = stored.source;

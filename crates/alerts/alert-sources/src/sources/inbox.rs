@@ -2,7 +2,7 @@
 
 use alphorn_alert_tables::{StoredSource, StoredSourceMessage, prelude::*};
 use alphorn_alerts::{
-    access::{Access, require},
+    access::{Access, needs, require},
     principal::Principal,
 };
 use alphorn_engine::ReadError;
@@ -99,10 +99,10 @@ pub(super) fn readable_source(
     access: &Access,
     id: &str,
 ) -> Result<StoredSource, ReadError> {
-    require(access.can_see_setup())?;
+    require(access.can_see_setup(), needs::SETUP_READER)?;
     let stored = reader.alert_source(id)?.ok_or_else(|| Refusal::not_found("source not found"))?;
 
-    require(access.can_see_all_alerts() || can_teach(reader, access, &stored))?;
+    require(access.can_see_all_alerts() || can_teach(reader, access, &stored), needs::SOURCE_READER)?;
     Ok(stored)
 }
 

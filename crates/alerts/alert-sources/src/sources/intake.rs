@@ -153,5 +153,6 @@ pub fn check_watcher(reader: &Reader<'_>, source: &str, token: &str) -> Result<(
     let stored = authenticate(reader, source, &alphorn_alerts::link::token_hash(token))?;
     Ok(alphorn_alerts::access::require(
         stored.source.format == alphorn_model::integration::SourceFormat::Watcher,
+        alphorn_alerts::access::needs::WATCHER,
     )?)
 }

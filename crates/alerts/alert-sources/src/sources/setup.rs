@@ -2,7 +2,7 @@
 
 use alphorn_alert_tables::{StoredSignal, prelude::*};
 use alphorn_alerts::{
-    access::{Access, require},
+    access::{Access, needs, require},
     commands::{audit, conflict},
     link::token_hash,
     people::Person,
@@ -65,7 +65,7 @@ pub(super) fn authorise(
 ) -> Result<Severity, ReadError> {
     let severity =
         reader.alert_template(&source.template)?.map_or(Severity::Information, |plan| plan.severity);
-    require(access.can_edit_source(source, severity))?;
+    require(access.can_edit_source(source, severity), needs::SOURCE_EDITOR)?;
     Ok(access.roles.sender.unwrap_or(severity))
 }
 
@@ -133,7 +133,7 @@ pub async fn save(
 /// If the person lacks permission, the source is unknown, or nothing can be written now.
 pub async fn delete(principal: &Principal, id: String) -> Result<(), Refusal> {
     let decision = principal.change(Aggregate::Source(id.clone()), move |reader, context| {
-        require(context.access.can_see_setup())?;
+        require(context.access.can_see_setup(), needs::SETUP_READER)?;
         let stored = reader.alert_source(&id)?.ok_or_else(|| Refusal::not_found("source not found"))?;
         authorise(reader, &context.access, &stored.source)?;
         // Deleting has to work during a flood, too.
@@ -175,7 +175,7 @@ pub struct SourceList {
 /// If the person lacks permission.
 pub async fn list(principal: &Principal) -> Result<SourceList, Refusal> {
     let read = principal.read(|reader, context| {
-        require(context.access.can_see_setup())?;
+        require(context.access.can_see_setup(), needs::SETUP_READER)?;
         let mut sources = Vec::new();
         for stored in reader.alert_sources()? {
             let overdue = reader.overdue_rules(&stored.id, context.now)?;
@@ -230,7 +230,7 @@ impl SignalList {
 
 pub(crate) async fn signals(principal: &Principal, id: String) -> Result<SignalList, Refusal> {
     let read = principal.read(move |reader, context| {
-        require(context.access.can_see_all_alerts())?;
+        require(context.access.can_see_all_alerts(), needs::OFFICER_OR_AUDITOR)?;
         Ok(SignalList::of(reader.recent_signals(&id, SIGNALS_MAX)?))
     });
     read.await

@@ -2,7 +2,7 @@
 
 use alphorn_alert_tables::StoredSourceMessage;
 use alphorn_alerts::{
-    access::require,
+    access::{needs, require},
     commands::{audit, conflict},
     link::short_hash,
     plan::check_id,
@@ -145,7 +145,10 @@ pub(crate) async fn save(
     check_rule(&rule)?;
 
     let decision = principal.change(Aggregate::Source(source.clone()), move |reader, context| {
-        require(can_teach(reader, &context.access, &readable_source(reader, &context.access, &source)?))?;
+        require(
+            can_teach(reader, &context.access, &readable_source(reader, &context.access, &source)?),
+            needs::SOURCE_TEACHER,
+        )?;
         if reader.source_rules(&source)?.iter().filter(|other| other.id != id).count() >= RULES_MAX {
             return Err(conflict("this source has too many rules: delete some of them").into());
         }
@@ -159,7 +162,10 @@ pub(crate) async fn save(
 
 pub(crate) async fn delete(principal: &Principal, source: String, id: String) -> Result<(), Refusal> {
     let decision = principal.change(Aggregate::Source(source.clone()), move |reader, context| {
-        require(can_teach(reader, &context.access, &readable_source(reader, &context.access, &source)?))?;
+        require(
+            can_teach(reader, &context.access, &readable_source(reader, &context.access, &source)?),
+            needs::SOURCE_TEACHER,
+        )?;
         if reader.source_rules(&source)?.iter().all(|other| other.id != id) {
             return Err(Refusal::not_found("rule not found").into());
         }

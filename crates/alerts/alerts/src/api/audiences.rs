@@ -12,7 +12,7 @@ use serde::Serialize;
 use super::request::Request;
 use crate::queries::Queries as _;
 use crate::{
-    access::{Access, ROLE_HOLDERS_MAX, require},
+    access::{Access, ROLE_HOLDERS_MAX, needs, require},
     audience::{Audiences, check_target},
     people::Person,
     plan::{self, TARGETS_MAX},
@@ -52,7 +52,7 @@ struct Choices {
 
 async fn choices(Request { session, .. }: Request) -> Result<Choices> {
     let read = session.read(|reader, access| {
-        require(access.roles.sender.is_some() || access.can_see_setup())?;
+        require(access.roles.sender.is_some() || access.can_see_setup(), needs::ANY_ROLE)?;
         let officers = reader
             .alert_role_holders("", ROLE_HOLDERS_MAX)?
             .into_iter()
@@ -73,7 +73,11 @@ struct RemoteChoices {
 
 async fn remote_choices(Request { session, .. }: Request) -> Result<RemoteChoices> {
     session.limit("alert overview")?;
-    session.read(|_, access| Ok(require(access.roles.sender.is_some() || access.can_see_setup())?)).await?;
+    session
+        .read(|_, access| {
+            Ok(require(access.roles.sender.is_some() || access.can_see_setup(), needs::ANY_ROLE)?)
+        })
+        .await?;
     Ok(RemoteChoices { sites: sites::audiences(&session.alerts).await })
 }
 
@@ -95,7 +99,7 @@ fn check(reader: &Reader<'_>, access: &Access, request: &Audience) -> Result<(),
     let template = reader.alert_template(id)?.filter(|plan| access.can_see_template(id, plan.severity));
     for target in &request.audience {
         if !template.iter().flat_map(plan::targets).any(|known| known == target) {
-            require(access.can_choose_audiences() || access.can_see_setup())?;
+            require(access.can_choose_audiences() || access.can_see_setup(), needs::AUDIENCE_READER)?;
             check_target(reader, &access.user, target)?;
         }
     }

@@ -11,7 +11,7 @@ use http::{Method, header};
 
 use super::request::Request;
 use crate::{
-    access::require,
+    access::{needs, require},
     channel_status::{ChannelList, ChannelStatus, status},
     commands::conflict,
     health::{self, ordinary_budget},
@@ -35,7 +35,7 @@ pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
 }
 
 async fn list(Request { session, .. }: Request) -> Result<ChannelList> {
-    session.read(|_, access| Ok(require(access.can_see_setup())?)).await?;
+    session.read(|_, access| Ok(require(access.can_see_setup(), needs::SETUP_READER)?)).await?;
     Ok(session.alerts.channel_list().await?)
 }
 
@@ -43,7 +43,7 @@ async fn test(Request { session, path: channel, .. }: Request<Channel>) -> Resul
     let (alerts, now) = (&session.alerts, session.alerts.engine.now_ms());
     let settings = Arc::clone(&alerts.settings);
     let read = session.read(move |reader, access| {
-        require(access.can_test_channels())?;
+        require(access.can_test_channels(), needs::OFFICER_OR_ADMIN)?;
         let status = status(reader, &settings, channel, now)?;
         if status.providers.is_empty() {
             return Err(conflict("this channel has no provider").into());

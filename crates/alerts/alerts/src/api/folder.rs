@@ -14,7 +14,7 @@ use serde::Serialize;
 
 use super::request::{Request, Session};
 use crate::{
-    access::require,
+    access::{needs, require},
     folder::{
         Audiences, FolderCoverage, PublishedItem, all_items, copies,
         publishing::{Change, FOLDER_BYTES_MAX},
@@ -106,7 +106,7 @@ async fn coverage(Request { session, .. }: Request) -> Result<FolderCoverage> {
     session.limit("alert overview")?;
     let now = session.alerts.engine.now_ms();
     let read = session.read(move |reader, access| {
-        require(access.can_see_setup())?;
+        require(access.can_see_setup(), needs::SETUP_READER)?;
         FolderCoverage::read(reader, now)
     });
     read.await
@@ -123,7 +123,7 @@ struct FolderItems {
 async fn list(Request { session, .. }: Request) -> Result<FolderItems> {
     session.limit("alert overview")?;
     let read = session.read(|reader, access| {
-        require(access.can_see_setup())?;
+        require(access.can_see_setup(), needs::SETUP_READER)?;
         Ok(FolderItems { items: all_items(reader)?, size_bytes_max: FOLDER_BYTES_MAX })
     });
     read.await

@@ -8,7 +8,12 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::request::{Request, Session};
-use crate::{access::require, commands::conflict, phone_setup::TestCallResult, queries::Queries as _};
+use crate::{
+    access::{needs, require},
+    commands::conflict,
+    phone_setup::TestCallResult,
+    queries::Queries as _,
+};
 
 pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
     const PATH: &str = "/phone_system";
@@ -58,7 +63,7 @@ async fn show(session: Session) -> Result<PhoneSystemState> {
         alarm.has_pin = alarm.pin.take().is_some();
     }
     let read = session.read(move |reader, access| {
-        require(access.can_set_up_devices())?;
+        require(access.can_set_up_devices(), needs::ADMIN)?;
         let error =
             reader.provider_health(Channel::Voice, system.name(), now)?.error.filter(|_| settings.is_some());
         Ok(PhoneSystemState { settings, has_password, error })
@@ -67,7 +72,7 @@ async fn show(session: Session) -> Result<PhoneSystemState> {
 }
 
 async fn save(session: Session, settings: Option<SipSettings>) -> Result<PhoneSystemState> {
-    session.read(|_, access| Ok(require(access.can_set_up_devices())?)).await?;
+    session.read(|_, access| Ok(require(access.can_set_up_devices(), needs::ADMIN)?)).await?;
     session.limit("alert setup")?;
     if settings.is_some() {
         session.alerts.settings.check_device_setup()?;
@@ -85,7 +90,7 @@ struct TestCall {
 }
 
 async fn test(Request { session, body, .. }: Request<(), Empty, TestCall>) -> Result<TestCallResult> {
-    session.read(|_, access| Ok(require(access.can_test_channels())?)).await?;
+    session.read(|_, access| Ok(require(access.can_test_channels(), needs::OFFICER_OR_ADMIN)?)).await?;
     session.limit("alert setup")?;
     Ok(session
         .alerts

@@ -14,7 +14,7 @@ use serde::Serialize;
 
 use super::request::{Request, Session};
 use crate::{
-    access::{Access, require},
+    access::{Access, needs, require},
     commands::{audit, conflict},
     desktop_hub::DesktopStatus,
     link::token_hash,
@@ -73,7 +73,7 @@ struct PlaceList {
 async fn list(Request { session, .. }: Request) -> Result<PlaceList> {
     let alerts = session.alerts.clone();
     let read = session.read(move |reader, access| {
-        require(access.can_see_setup())?;
+        require(access.can_see_setup(), needs::SETUP_READER)?;
         let reach = alerts.reach(reader)?;
 
         let mut places = Vec::new();
@@ -100,7 +100,7 @@ fn check_button(reader: &Reader<'_>, access: &Access, place: &Place) -> Result<(
     let Some(id) = &place.help_template else { return Ok(()) };
     let plan = reader.alert_template(id)?.ok_or_else(|| Refusal::invalid_param("unknown template"))?;
     let refusal =
-        || Refusal::forbidden("your alert roles do not allow you to send the template of this button").into();
+        || Refusal::forbidden("this needs the alert role sender for the template of this button").into();
     if access.can_send(plan.severity, Some(id)) { Ok(()) } else { Err(refusal()) }
 }
 
@@ -132,7 +132,7 @@ async fn change(session: Session, id: String, mut place: Option<Place>) -> Resul
     }
     let principal = session.principal("alert setup")?;
     let change = principal.change(Aggregate::Server, move |reader, context| {
-        require(context.access.can_set_up_devices())?;
+        require(context.access.can_set_up_devices(), needs::ADMIN)?;
         check_id(&id)?;
         let action = if let Some(place) = &place {
             check_place(reader, &id, place)?;
@@ -168,7 +168,7 @@ async fn link(Request { session, path: id, .. }: Request<String>) -> Result<Plac
     let key = secret::alphanumeric(session.alerts.engine.entropy(), 32);
     let (principal, hash) = (session.principal("alert setup")?, token_hash(&key));
     let change = principal.change(Aggregate::Server, move |reader, context| {
-        require(context.access.can_set_up_devices())?;
+        require(context.access.can_set_up_devices(), needs::ADMIN)?;
         let stored = reader
             .place(&id)?
             .filter(|stored| !stored.is_deleted)

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::request::{Request, Session};
 use crate::{
-    access::{Access, require},
+    access::{Access, needs, require},
     readiness::Readiness,
     standard::add_standard_templates,
 };
@@ -82,7 +82,7 @@ async fn overview<T: Send + 'static>(
     alphorn_egress::learn_addresses(&locations::hosts(&alerts.settings)).await;
     session
         .read(move |reader, access| {
-            require(access.can_see_setup())?;
+            require(access.can_see_setup(), needs::SETUP_READER)?;
             read(reader, &alerts)
         })
         .await
@@ -102,9 +102,9 @@ async fn last_rehearsal(Request { session, .. }: Request) -> Result<Rehearsal> {
         .ok_or_else(|| Refusal::not_found("there was no rehearsal yet"))?)
 }
 
-async fn admit(session: &Session, is_permitted: fn(&Access) -> bool) -> Result<()> {
+async fn admit(session: &Session, is_permitted: fn(&Access) -> bool, needed: &'static str) -> Result<()> {
     session.limit("alert setup")?;
-    session.read(move |_, access| Ok(require(is_permitted(&access))?)).await
+    session.read(move |_, access| Ok(require(is_permitted(&access), needed)?)).await
 }
 
 /// A test alert. Requests within ten minutes return the same one, except for rehearsals.
@@ -114,7 +114,7 @@ struct SentTest {
 }
 
 async fn send(session: &Session, is_rehearsal: bool) -> Result<SentTest> {
-    admit(session, Access::can_test_channels).await?;
+    admit(session, Access::can_test_channels, needs::OFFICER_OR_ADMIN).await?;
     session.limit("alert")?;
     Ok(SentTest { alert_id: session.alerts.send_test(session.actor(), is_rehearsal).await? })
 }
@@ -138,7 +138,7 @@ struct TestSchedule {
 }
 
 async fn schedule(Request { session, body, .. }: Request<(), Empty, TestSchedule>) -> Result<Empty> {
-    admit(&session, Access::can_test_channels).await?;
+    admit(&session, Access::can_test_channels, needs::OFFICER_OR_ADMIN).await?;
     session.alerts.schedule_tests(session.actor(), body.first_at, body.without_internet).await?;
     Ok(Empty {})
 }
@@ -150,7 +150,12 @@ struct TemplateLanguage {
 }
 
 async fn add_templates(Request { session, body, .. }: Request<(), Empty, TemplateLanguage>) -> Result<Empty> {
-    admit(&session, |access| access.can_edit_templates() || access.can_assign_roles()).await?;
+    admit(
+        &session,
+        |access| access.can_edit_templates() || access.can_assign_roles(),
+        needs::PLANNER_OR_ADMIN,
+    )
+    .await?;
     add_standard_templates(&session.alerts.engine, session.actor(), body.language).await?;
     Ok(Empty {})
 }

@@ -8,7 +8,11 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::request::Request;
-use crate::{access::require, people::Person, roles};
+use crate::{
+    access::{needs, require},
+    people::Person,
+    roles,
+};
 
 const PAGE: usize = 500;
 
@@ -49,7 +53,7 @@ struct RoleList {
 
 async fn list(Request { session, query, .. }: Request<(), PageQuery>) -> Result<RoleList> {
     let read = session.read(move |reader, access| {
-        require(access.can_see_setup())?;
+        require(access.can_see_setup(), needs::SETUP_READER)?;
         let mut holders = Vec::new();
         for holder in reader.alert_role_holders(&query.from, PAGE)? {
             let person = Person::find(reader, &holder.user)?;
@@ -63,13 +67,13 @@ async fn list(Request { session, query, .. }: Request<(), PageQuery>) -> Result<
 // Both commands lock the account of another person, so they are refused before that if the permission is missing.
 
 async fn set(Request { session, path, body, .. }: Request<String, Empty, Roles>) -> Result<Empty> {
-    session.read(|_, access| Ok(require(access.can_assign_roles())?)).await?;
+    session.read(|_, access| Ok(require(access.can_assign_roles(), needs::ADMIN)?)).await?;
     roles::set_roles(&session.alerts.engine, session.actor(), path, body).await?;
     Ok(Empty {})
 }
 
 async fn confirm(Request { session, path, body, .. }: Request<String, Empty, Roles>) -> Result<Empty> {
-    session.read(|_, access| Ok(require(access.can_confirm_roles())?)).await?;
+    session.read(|_, access| Ok(require(access.can_confirm_roles(), needs::OFFICER_OR_ADMIN)?)).await?;
     roles::confirm_roles(&session.alerts.engine, session.actor(), session.user(), path, body).await?;
     Ok(Empty {})
 }

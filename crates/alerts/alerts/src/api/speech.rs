@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use super::request::{Request, Session};
 use crate::{
-    access::require,
+    access::{needs, require},
     commands::conflict,
     conversation::{passages, recorded_words},
     message::{Line, key_prompts, severity_label},
@@ -58,7 +58,7 @@ struct Sound {
 }
 
 async fn listen(Request { session, body, .. }: Request<(), Empty, SpeechTrial>) -> Result<Sound> {
-    session.read(|_, access| Ok(require(access.can_choose_audiences())?)).await?;
+    session.read(|_, access| Ok(require(access.can_choose_audiences(), needs::AUTHOR)?)).await?;
     session.limit("alert speech")?;
     let language = body.language.unwrap_or(body.plan.language);
     let plan = body.plan.in_language(language);

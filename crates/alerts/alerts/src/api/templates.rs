@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use super::request::{Request, Session};
 use crate::queries::Queries as _;
 use crate::{
-    access::{Access, require},
+    access::{Access, needs, require},
     commands::{audit, check_plan, conflict},
     plan::{TEMPLATES_MAX, check_id},
 };
@@ -104,7 +104,7 @@ async fn change(session: Session, id: String, plan: Option<Plan>) -> Result<Empt
         line.and_then(|line| line.settings.alarm_numbers.iter().find(|alarm| alarm.template == id).cloned());
     let decision = session.alerts.engine.decide(Aggregate::Server, move |reader| {
         let access = Access::of(reader, &user)?;
-        require(access.can_edit_templates())?;
+        require(access.can_edit_templates(), needs::PLANNER)?;
         let stored = reader.alert_template(&id)?;
         if stored == plan {
             return Ok((Vec::new(), Empty {}));
@@ -119,13 +119,17 @@ async fn change(session: Session, id: String, plan: Option<Plan>) -> Result<Empt
             }
             require(
                 plan.iter().chain(&stored).all(|plan| access.can_edit_source(&using.source, plan.severity)),
+                needs::SOURCE_EDITOR,
             )?;
         }
         for using in reader.cap_sources()?.iter().filter(|using| using.source.template == id) {
             if plan.is_none() {
                 return Err(conflict(&format!("the CAP source `{}` uses this template", using.id)).into());
             }
-            require(plan.iter().chain(&stored).all(|plan| access.can_edit_cap_source(&id, plan.severity)))?;
+            require(
+                plan.iter().chain(&stored).all(|plan| access.can_edit_cap_source(&id, plan.severity)),
+                needs::SOURCE_EDITOR,
+            )?;
         }
         if let Some(using) =
             reader.places()?.iter().find(|using| using.place.help_template.as_ref() == Some(&id))
@@ -137,7 +141,10 @@ async fn change(session: Session, id: String, plan: Option<Plan>) -> Result<Empt
                 ))
                 .into());
             }
-            require(plan.iter().chain(&stored).all(|plan| access.can_send(plan.severity, Some(&id))))?;
+            require(
+                plan.iter().chain(&stored).all(|plan| access.can_send(plan.severity, Some(&id))),
+                needs::TEMPLATE_SENDER,
+            )?;
         }
         if let Some(alarm) = &alarm {
             if plan.is_none() {
@@ -145,7 +152,10 @@ async fn change(session: Session, id: String, plan: Option<Plan>) -> Result<Empt
                     conflict(&format!("the alarm number {} raises this template", alarm.number)).into()
                 );
             }
-            require(plan.iter().chain(&stored).all(|plan| access.can_send(plan.severity, Some(&id))))?;
+            require(
+                plan.iter().chain(&stored).all(|plan| access.can_send(plan.severity, Some(&id))),
+                needs::TEMPLATE_SENDER,
+            )?;
         }
         if stored.is_none() && reader.alert_templates(TEMPLATES_MAX)?.len() == TEMPLATES_MAX {
             return Err(conflict("there are too many templates: delete some of them").into());

@@ -12,7 +12,7 @@ use alphorn_store::Reader;
 
 use super::{all_items, media_id, upload_of};
 use crate::{
-    access::require,
+    access::{needs, require},
     audience::check_target,
     commands::{audit, conflict},
     plan::{TARGETS_MAX, check_id},
@@ -100,7 +100,7 @@ impl Change {
     }
 
     fn check(&self, reader: &Reader<'_>, context: &Context) -> Result<(), ReadError> {
-        require(context.access.can_publish())?;
+        require(context.access.can_publish(), needs::PUBLISHER)?;
         check_id(&self.id)?;
         let Some(item) = &self.item else { return Ok(()) };
         check_item(reader, &context.access.user, item)?;

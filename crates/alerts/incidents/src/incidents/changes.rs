@@ -3,7 +3,7 @@
 use alphorn_alert_tables::{Incident, prelude::*};
 use alphorn_alerts::queries::Queries as _;
 use alphorn_alerts::{
-    access::{IncidentRight, require},
+    access::{IncidentRight, needs, require},
     automatic::messages,
     commands::{audit, conflict},
     duty::on_call,
@@ -54,10 +54,10 @@ pub async fn open(principal: &Principal, id: String, new: NewIncident) -> Result
     check_id(&id)?;
     check_line("the title", &new.title, 1..=80)?;
     let decision = principal.decide(Aggregate::Incident(id.clone()), move |reader, context| {
-        require(context.access.roles.sender.is_some())?;
+        require(context.access.roles.sender.is_some(), needs::SENDER)?;
         let template = reader.incident_templates()?.into_iter().find(|(id, _)| *id == new.template);
         let (_, template) = template.ok_or_else(|| Refusal::not_found("template not found"))?;
-        require(context.access.can_send(template.severity, None))?;
+        require(context.access.can_send(template.severity, None), needs::FREE_SENDER)?;
         let opening = Opening {
             title: new.title.clone(),
             template,
@@ -119,7 +119,7 @@ pub async fn change(
         match reader.incident_entry(&id, user, &transaction)? {
             Some(earlier) if earlier.change == change => return Ok(Vec::new()),
             Some(_) => return Err(conflict("another entry has this transaction id").into()),
-            None => require(right >= IncidentRight::needed_for(&change, user))?,
+            None => right.check(IncidentRight::needed_for(&change, user))?,
         }
         let closes = matches!(change, IncidentChange::Close { .. });
         if incident.closed_at.is_some() {

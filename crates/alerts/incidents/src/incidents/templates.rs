@@ -2,7 +2,7 @@
 
 use alphorn_alerts::queries::Queries as _;
 use alphorn_alerts::{
-    access::require,
+    access::{needs, require},
     audience::check_target,
     commands::{audit, conflict},
     plan::check_id,
@@ -44,7 +44,7 @@ pub async fn save_template(
     check_id(&id)?;
     template.iter().try_for_each(check)?;
     let decision = principal.change(Aggregate::Server, move |reader, context| {
-        require(context.access.can_edit_templates())?;
+        require(context.access.can_edit_templates(), needs::PLANNER)?;
         for rota in template.iter().flat_map(|template| &template.roles).filter_map(|role| role.rota.clone())
         {
             check_target(reader, &context.access.user, &Target::OnCall(rota))?;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use alphorn_alerts::{
-    access::require,
+    access::{needs, require},
     api::request::{BASE, Request, Session},
 };
 use alphorn_http::{
@@ -67,7 +67,7 @@ async fn import(
     body: Body,
 ) -> Result<Json<RosterPreview>> {
     let principal = session.principal("alert setup")?;
-    session.read(|_, access| Ok(require(access.can_edit_rotas())?)).await?;
+    session.read(|_, access| Ok(require(access.can_edit_rotas(), needs::PLANNER)?)).await?;
     let upload = async {
         let turn = UPLOADS.acquire().await;
         // JSON escapes quotes and line breaks.

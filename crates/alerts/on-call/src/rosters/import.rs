@@ -4,7 +4,11 @@ use std::sync::Arc;
 
 use alphorn_alert_tables::prelude::*;
 use alphorn_alerts::{
-    access::require, commands::audit, plan::check_id, principal::Principal, queries::rotas::RotaQueries as _,
+    access::{needs, require},
+    commands::audit,
+    plan::check_id,
+    principal::Principal,
+    queries::rotas::RotaQueries as _,
     schedule::parse_day,
 };
 use alphorn_egress::Egress;
@@ -87,7 +91,7 @@ pub(crate) async fn import(
 
     let key = id.clone();
     let read = principal.read(move |reader, context| {
-        require(context.access.can_edit_rotas())?;
+        require(context.access.can_edit_rotas(), needs::PLANNER)?;
         for user in names.iter().filter_map(|name| name.person.as_ref()) {
             reader
                 .account(user)?
@@ -134,7 +138,7 @@ async fn publish(
 ) -> Result<(), Refusal> {
     let decision = principal.change(Aggregate::Rota(shared.0.clone()), move |reader, context| {
         let (id, rota, draft) = &*shared;
-        require(context.access.can_edit_rotas())?;
+        require(context.access.can_edit_rotas(), needs::PLANNER)?;
         if let Some(questions) = draft.plan.questions() {
             return Err(Refusal::invalid_param(questions).into());
         }
@@ -169,7 +173,7 @@ async fn publish(
 /// Removes the imported shifts, the answers and the subscription.
 pub(crate) async fn remove(principal: &Principal, id: String) -> Result<(), Refusal> {
     let decision = principal.change(Aggregate::Rota(id.clone()), move |reader, context| {
-        require(context.access.can_edit_rotas())?;
+        require(context.access.can_edit_rotas(), needs::PLANNER)?;
         let facts =
             vec![Fact::Rota(RotaFact::RosterRemoved {}), audit(context.action("alerts.remove_roster", &id))];
         Ok(if reader.roster(&id)?.is_some() { facts } else { Vec::new() })

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use alphorn_alert_tables::{StoredRota, prelude::*};
 use alphorn_alerts::{
-    access::{officers, require},
+    access::{needs, officers, require},
     duty::on_duty,
     follower::NextRound,
     people::{Person, is_active},
@@ -38,7 +38,10 @@ pub(crate) async fn set_note(principal: &Principal, id: String, text: String) ->
     check_line("the note", &text.replace('\n', " "), 0..=1_000)?;
     let decision = principal.change(Aggregate::Rota(id.clone()), move |reader, context| {
         let (stored, by) = (visible_rota(reader, context, &id)?, context.access.user.clone());
-        require(context.access.is_unrestricted && on_duty(reader, &stored, context.now)?.contains(&by))?;
+        require(
+            context.access.is_unrestricted && on_duty(reader, &stored, context.now)?.contains(&by),
+            needs::ON_DUTY,
+        )?;
         let note = (!text.trim().is_empty()).then(|| HandoverNote { by, text: text.clone() });
         Ok(if note == stored.note { Vec::new() } else { vec![Fact::Rota(RotaFact::NoteChanged(note))] })
     });

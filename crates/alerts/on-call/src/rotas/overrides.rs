@@ -1,7 +1,7 @@
 //! Overrides, with which planners and officers put somebody on duty.
 
 use alphorn_alerts::{
-    access::require,
+    access::{needs, require},
     commands::{audit, conflict},
     duty::shifts_with,
     plan::check_id,
@@ -67,7 +67,7 @@ pub async fn add_override(
 ) -> Result<(), Refusal> {
     check_id(&id)?;
     let decision = principal.change(Aggregate::Rota(rota_id.clone()), move |reader, context| {
-        require(context.access.can_override())?;
+        require(context.access.can_override(), needs::PLANNER_OR_OFFICER)?;
         let rota = visible_rota(reader, context, &rota_id)?.rota;
         let period = new.period.resolve(&rota, context.now)?;
         let (person, replaces) = (new.person.clone(), new.replaces.clone());
@@ -102,7 +102,7 @@ pub async fn add_override(
 /// If the person lacks permission, the override is unknown, or nothing can be written now.
 pub async fn remove_override(principal: &Principal, rota_id: String, id: String) -> Result<(), Refusal> {
     let decision = principal.change(Aggregate::Rota(rota_id.clone()), move |reader, context| {
-        require(context.access.can_override())?;
+        require(context.access.can_override(), needs::PLANNER_OR_OFFICER)?;
         let rota = visible_rota(reader, context, &rota_id)?.rota;
         let before = reader.rota_overrides(&rota_id, recent(context.now))?;
         let (removed, after): (Vec<_>, Vec<_>) = before.iter().cloned().partition(|other| other.id == id);

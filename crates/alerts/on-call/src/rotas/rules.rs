@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use alphorn_alert_tables::prelude::*;
 use alphorn_alerts::{
-    access::require,
+    access::{needs, require},
     commands::{audit, conflict},
     duty::shifts_with,
     plan::{self, TEMPLATES_MAX, check_id},
@@ -69,7 +69,7 @@ pub(super) fn affected_by(
 pub async fn save(principal: &Principal, id: String, rota: Rota) -> Result<(), Refusal> {
     check_id(&id)?;
     let decision = principal.change(Aggregate::Rota(id.clone()), move |reader, context| {
-        require(context.access.can_edit_rotas())?;
+        require(context.access.can_edit_rotas(), needs::PLANNER)?;
         let before = reader.rota(&id)?.map(|stored| stored.rota);
         if before.as_ref() == Some(&rota) {
             return Ok(Vec::new());
@@ -93,7 +93,7 @@ pub async fn save(principal: &Principal, id: String, rota: Rota) -> Result<(), R
 /// If the person is not a planner, a template uses the rota, or nothing can be written now.
 pub async fn delete(principal: &Principal, id: String) -> Result<(), Refusal> {
     let decision = principal.change(Aggregate::Rota(id.clone()), move |reader, context| {
-        require(context.access.can_edit_rotas())?;
+        require(context.access.can_edit_rotas(), needs::PLANNER)?;
         let Some(rota) = reader.rota(&id)?.map(|stored| stored.rota) else { return Ok(Vec::new()) };
         for (template, plan) in reader.alert_templates(TEMPLATES_MAX)? {
             if plan::targets(&plan).any(|target| matches!(target, Target::OnCall(used) if *used == id)) {

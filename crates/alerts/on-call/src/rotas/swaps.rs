@@ -2,7 +2,7 @@
 
 use alphorn_alert_tables::StoredRota;
 use alphorn_alerts::{
-    access::require,
+    access::{needs, require},
     commands::{audit, conflict},
     duty::shifts,
     people::Person,
@@ -110,7 +110,7 @@ pub(crate) async fn ask(
     check_id(&id)?;
     let decision = principal.change(Aggregate::Rota(rota_id.clone()), move |reader, context| {
         let (stored, now) = (visible_rota(reader, context, &rota_id)?, context.now);
-        require(context.access.is_unrestricted)?;
+        require(context.access.is_unrestricted, needs::UNRESTRICTED)?;
         let give = new.give.resolve(&stored.rota, now)?;
         let take = new.take.as_ref().map(|take| take.resolve(&stored.rota, now)).transpose()?;
         let swap = Swap { id: id.clone(), from: context.access.user.clone(), to: new.to.clone(), give, take };
@@ -153,11 +153,14 @@ pub(crate) async fn close(
                 Err(conflict("this request is no longer open").into())
             };
         };
-        require(if accept {
-            swap.to == *user && context.access.is_unrestricted
-        } else {
-            [&swap.from, &swap.to].contains(&user)
-        })?;
+        require(
+            if accept {
+                swap.to == *user && context.access.is_unrestricted
+            } else {
+                [&swap.from, &swap.to].contains(&user)
+            },
+            needs::PARTY_TO_SWAP,
+        )?;
         let texts = OnCallTexts::of(stored.rota.language);
         let label = if accept { texts.swap_accepted } else { texts.swap_cancelled };
         let other = if swap.to == *user { &swap.from } else { &swap.to };

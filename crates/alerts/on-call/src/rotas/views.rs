@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use alphorn_alert_tables::{StoredRota, prelude::*};
 use alphorn_alerts::{
-    access::require,
+    access::{needs, require},
     duty::{on_duty, shifts},
     people::{Person, is_active},
     principal::{Context, Principal},
@@ -246,7 +246,7 @@ pub(crate) async fn preview(
     rota: Rota,
 ) -> Result<Schedule, Refusal> {
     let read = principal.read(move |reader, context| {
-        require(context.access.can_edit_rotas())?;
+        require(context.access.can_edit_rotas(), needs::PLANNER)?;
         let before = reader.rota(&id)?.map(|stored| stored.rota);
         rules::check(reader, &rota, before.as_ref())?;
         let affected = rules::affected_by(reader, &id, [before.as_ref(), Some(&rota)], context.now)?;
