@@ -106,6 +106,17 @@ async fn one_command_starts_backups_and_a_mistyped_one_writes_nothing() {
     for name in ["restore", "alphorn-recovery.txt"] {
         result_of(&prepare(), &format!("restore {path}/{name}")).await;
     }
+    for arguments in ["restore --mute", "alphorn-recovery.txt"] {
+        let copy = prepare();
+        let mut command = Command::new(copy.binary());
+        command.arg("restore").args(arguments.split(' ')).arg("--config").arg(copy.config_file());
+        let text = String::from_utf8(command.current_dir(path).output().unwrap().stdout).unwrap();
+        assert!(text.contains("a copy for tests must stay mute"), "{arguments}: {text}");
+    }
+
+    let (has_succeeded, text) = backup("plan --keys keys");
+    assert!(has_succeeded && text.contains("its old key still opens"), "{text}");
+    assert!(server.data_dir().join("rehearsal.key").exists());
 }
 
 #[tokio::test]

@@ -14,6 +14,7 @@ use alphorn_config::time::format_time;
 use alphorn_host::control::{ControlError, client};
 use alphorn_host::data_dir::make_private_folder;
 use alphorn_host::output::Output;
+use alphorn_host::show::counted;
 use alphorn_maintenance::archive;
 use alphorn_model::alert::Language;
 use alphorn_model::{ErrorCode, SystemEntropy};
@@ -26,7 +27,7 @@ use crate::cli::{BackupCommand, PlanOptions, copy};
 use crate::first_plan::{MOUNT_POINT, RecoverySheet};
 use crate::inspection::Depth;
 use crate::start::{BackupRequest, CONTROL_PATH, SHEET_PATH};
-use crate::{Alarm, KeyFile, NewKeys, PlanRequest, Status};
+use crate::{Alarm, KeyFile, NewKeys, PlanRequest, Status, Target, own_rehearsal};
 
 const SHEET_FILE: &str = "alphorn-recovery.txt";
 const SAME_DISK: &str = "warning: they are on the same disk as the data, and are lost with it. To move them: \
@@ -219,7 +220,28 @@ fn plan(config: &Config, output: Output, options: &PlanOptions) -> anyhow::Resul
     let mut result = serde_json::to_value(&status)?;
     result["key_files"] = serde_json::to_value(&files)?;
     let previous = current.filter(|current| *current != target);
-    output.print(&result, |_| describe_change(&status, &target, previous.as_deref(), &files))
+    let own_key = config.data_dir.join(own_rehearsal::KEY_FILE);
+    let warning = own_key.exists().then(|| own_key_warning(&own_key, &target, !files.is_empty())).flatten();
+    output.print(&result, |_| {
+        describe_change(&status, &target, previous.as_deref(), &files) + &warning.unwrap_or_default()
+    })
+}
+
+/// Says what to do if the server cannot rehearse with its key. That stays: it may be the last one for older backups.
+fn own_key_warning(key: &Path, target: &str, has_new_keys: bool) -> Option<String> {
+    if has_new_keys {
+        return Some(format!(
+            "warning: the server no longer rehearses restores itself, but its old key still opens earlier backups.\n\
+             Make sure that you have their recovery sheet, then delete {}\n",
+            key.display()
+        ));
+    }
+    Target::is_bucket(target).then(|| {
+        "warning: the server does not rehearse restores from a bucket itself. Let another machine run \
+         `alphorn backup rehearse --key FILE` every night, with the rehearsal key or the recovery sheet.\n\
+         Without a rehearsal in 48 hours, there is an alarm, and upgrades are refused.\n"
+            .to_owned()
+    })
 }
 
 fn describe_change(status: &Status, target: &str, previous: Option<&str>, key_files: &[PathBuf]) -> String {
@@ -281,19 +303,15 @@ fn describe(status: &Status) -> String {
             (true, Some(true)) => "Object Lock; an attempt to delete a locked object failed, as it must",
             (true, Some(false)) => "the bucket claims Object Lock, but a locked object could be deleted",
         };
-        let (interval, days, keep) = (plan.interval_seconds, plan.snapshot_days, plan.keep_days);
+        let (interval, days, keep) =
+            (plan.interval_seconds, counted(plan.snapshot_days, "day"), counted(plan.keep_days, "day"));
         let lag = format!("{} s behind the server", status.lag_ms / 1_000);
         lines.extend([
             (
                 "target",
                 plan.target.clone() + if plan.same_disk { ", on the same disk as the data" } else { "" },
             ),
-            (
-                "plan",
-                format!(
-                    "a segment every {interval} s, a snapshot every {days} days, deleted after {keep} days"
-                ),
-            ),
+            ("plan", format!("a segment every {interval} s, a snapshot every {days}, deleted after {keep}")),
             ("lock", lock.to_owned()),
             (
                 "backup",
@@ -328,4 +346,16 @@ fn describe(status: &Status) -> String {
     lines.extend(status.errors.iter().chain(unreachable).map(|error| ("error", error.clone())));
     lines.extend(status.alarms.iter().map(|alarm| ("ALARM", alarm.title(Language::En).to_owned())));
     lines.iter().map(|(name, text)| format!("{name:<15} {text}\n")).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_plan_with_a_bucket_says_who_has_to_rehearse() {
+        let warning = |target| own_key_warning(Path::new("rehearsal.key"), target, false);
+        assert!(warning("https://s3.example.org/backups").unwrap().contains("alphorn backup rehearse"));
+        assert_eq!(warning("/mnt/backups"), None);
+    }
 }

@@ -23,6 +23,10 @@ use alphorn_store::{Store, maintenance};
 use anyhow::Context as _;
 use serde_json::json;
 
+/// Follows the advice to unmute a restored server.
+pub(crate) const MUTE_WARNING: &str = "  Alerts are not sent until then. But a copy for tests must stay mute: otherwise it notifies real \
+                                       people, and could write to and delete from the real backups.\n";
+
 /// `alphorn restore`
 pub(crate) fn restore(
     config: &Config,
@@ -90,11 +94,14 @@ fn next_steps(config: &Config, is_mute: bool) -> String {
             "- Put your copy of authority.secret into the data directory, readable by the server's user.\n",
         );
     }
-    steps
-        + "- Place again the legal holds that were placed after the backup: `alphorn hold place`. Do it before the start.\n\
+    steps += "- Place again the legal holds that were placed after the backup: `alphorn hold place`. Do it before the start.\n\
              - Start the server: `systemctl start alphorn`, or `alphorn serve`.\n\
-             - Lock or remove again the accounts that were locked or removed after the backup.\n"
-        + if is_mute { "- The server notifies nobody until you run `alphorn backup resume`.\n" } else { "" }
+             - Lock or remove again the accounts that were locked or removed after the backup.\n";
+    if is_mute {
+        steps += "- The server notifies nobody until you run `alphorn backup resume`.\n";
+        steps += MUTE_WARNING;
+    }
+    steps
 }
 
 fn read_manifest(dir: &Path) -> anyhow::Result<Manifest> {

@@ -9,6 +9,7 @@ use alphorn_host::backend::{DATABASE, MEDIA};
 use alphorn_host::data_dir::{FETCHING_FILES, RESTORING, write_file};
 use alphorn_host::output::Output;
 use alphorn_host::progress::{self, Progress};
+use alphorn_host::show::counted;
 use alphorn_host::{cluster, identity, os};
 use alphorn_maintenance::files::FileStore;
 use alphorn_maintenance::{archive, epoch};
@@ -189,18 +190,23 @@ impl Restored {
 
     fn describe(&self, config: &Config) -> String {
         let Self { log, holds, spared, replayed, files, files_to_fetch } = self;
-        let gone =
-            (files.gone > 0).then(|| format!("{} files were deleted before the backup had them", files.gone));
+        let gone = (files.gone > 0)
+            .then(|| format!("{} had been deleted before being backed up", counted(files.gone, "file")));
         let warnings: Vec<_> =
             log.warnings.iter().cloned().chain(self.media_problems()).chain(gone).collect();
 
         let verdict = if warnings.is_empty() { "all verified" } else { "with the following warnings" };
         let mut text = match files_to_fetch {
-            0 => format!("{} records and {} uploaded files, {verdict}.\n", log.records, files.restored),
+            0 => format!(
+                "{} records and {}, {verdict}.\n",
+                log.records,
+                counted(files.restored, "uploaded file")
+            ),
             count => format!(
-                "{} records, {verdict}.\nThe server fetches the {count} uploaded files after its start. Until it is done, the \
+                "{} records, {verdict}.\nThe server fetches the {} after its start. Until it is done, the \
                  backups must stay reachable, and the key stays in the data directory.\n",
-                log.records
+                log.records,
+                counted(count, "uploaded file")
             ),
         };
 
@@ -217,5 +223,6 @@ impl Restored {
         text + "- Start the server. It is mute: it notifies nobody, and connects only to where its files are.\n\
                 - Lock or remove again the accounts that were locked or removed since, and end alerts that are over.\n\
                 - Run `alphorn backup resume`, which unmutes it and continues the backups.\n"
+            + restore::MUTE_WARNING
     }
 }
