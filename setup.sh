@@ -18,6 +18,8 @@ need git || packages+=(git)
 # Tests use a real ACME server, and compare rotas with a second implementation in Python.
 if [ "${for_tests:-}" = true ]; then
   need pebble || packages+=(pebble)
+  # A client that speaks HTTP/2.
+  need curl || packages+=(curl)
   # A second verifier checks the proofs of approvals.
   python3 -c 'import nacl' 2>/dev/null || /usr/bin/python3 -c 'import nacl' 2>/dev/null || packages+=(python3-nacl)
   python3 -c 'import json, zoneinfo' 2>/dev/null || packages+=(python3)

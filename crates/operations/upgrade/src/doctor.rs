@@ -19,7 +19,7 @@ const REBUILD_RESERVE_BYTES: u64 = 256 << 20;
 /// While people write, a healthy replica is often a few records behind.
 const REPLICA_LAG_MAX: u64 = 1_000;
 const REHEARSAL_REMEDY: &str =
-    "run `alphorn backup rehearse` on the rehearsal machine: see docs/operate/protect-backups.md";
+    "run `alphorn backup rehearse` on the rehearsal machine: see docs/operate/backup-keys.md";
 
 /// The findings of `alphorn upgrade check`.
 pub(crate) async fn check(loaded: &Loaded) -> anyhow::Result<Vec<Finding>> {
