@@ -71,6 +71,14 @@ export class Devices extends Store<readonly Device[] | null> {
         );
     }
 
+    /** Asks the server, because a new device uploads its keys first and their signature later. */
+    async isLocked(id: string): Promise<boolean> {
+        const me = this.client.getSafeUserId();
+        const crypto = this.client.getCrypto();
+        await crypto?.userHasCrossSigningKeys(me, true);
+        return (await crypto?.getDeviceVerificationStatus(me, id))?.crossSigningVerified === false;
+    }
+
     async rename(id: string, name: string): Promise<void> {
         try {
             await this.client.setDeviceDetails(id, { display_name: name });

@@ -38,7 +38,8 @@ export default function NewSignIns() {
     const recognise = async (device: Device): Promise<void> => {
         await signIns.confirm(device);
         const isUnlocked = client.security.getSnapshot().state !== "unverified";
-        if (device.verified === false && isUnlocked) await client.verifications.unlockOwnDevice(device.id);
+        if (device.verified === false && isUnlocked && (await client.devices.isLocked(device.id)))
+            await client.verifications.unlockOwnDevice(device.id);
     };
     return (
         <>
