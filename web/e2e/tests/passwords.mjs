@@ -161,6 +161,7 @@ export const tests = {
         assert.ok((await login(anna.password)).ok);
         await page.goto(`${server.url}/settings/account`);
         await page.getByText("Your password has reached the server").waitFor();
+        await page.getByText("A password that reached the server opens your keys").waitFor();
         await look(page, "password-exposed");
         await button(page, "Protect my account").click();
         await choose(page, FIRST);
@@ -172,7 +173,8 @@ export const tests = {
         assert.ok((await login(await page.getByLabel("shown only once").inputValue())).ok);
         await page.reload();
         await page.getByText("Your password stays in your browser").waitFor();
-        assert.equal(await button(page, "Protect my account").count(), 0);
+        assert.equal(await page.getByText("A password that reached the server opens your keys").count(), 0);
+        await button(page, "Protect my account").waitFor();
         await page.context().close();
         await reads(await arrive(world, { ...anna, password: FIRST }, { shared: true }), "Bed 12 is free");
     },

@@ -104,6 +104,7 @@ async function sessionsOfTheLastRelease(world) {
     await openWard(next);
     await reads(next, "Before the upgrade");
     await next.goto(`${world.server.url}/settings/account`);
+    await next.getByText("A password that reached the server opens your keys").waitFor();
     await next.getByRole("button", { name: "Protect my account" }).waitFor();
 }
 

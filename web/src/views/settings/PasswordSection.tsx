@@ -1,4 +1,4 @@
-/** Whether the server has seen the password, and the one step that ends what follows from that. */
+/** The password, whether the server has seen it, and new keys for a person whose password was exposed. */
 import { useCallback, useEffect, useState } from "react";
 import { renewKeys } from "../../client/keyring/passwords.ts";
 import { fetchSignInOptions, type SignInOptions } from "../../client/session/signInOptions.ts";
@@ -15,12 +15,16 @@ import { PasswordForm } from "../security/PasswordForm.tsx";
 export function PasswordSection() {
     const t = useTranslation();
     const { sdk, session, security } = useClient();
-    const isUnlocked = useStore(security).state !== "unverified";
+    const { state } = useStore(security);
+    const isUnlocked = state !== "unverified" && state !== "unknown";
     const [options, setOptions] = useState<SignInOptions | null>(null);
     const [isRenewing, setRenewing] = useState(false);
     const load = useCallback(() => void fetchSignInOptions(sdk.getAccessToken()).then(setOptions), [sdk]);
     useEffect(load, [load]);
     const inDirectory = typeof options?.directory_unlocks === "boolean";
+    const isExposed = options?.keys_exposed === true;
+    // The server cannot know of phishing.
+    const offersRenewal = isExposed || (options?.has_password && !inDirectory);
     const close = (): void => {
         setRenewing(false);
         load();
@@ -39,12 +43,12 @@ export function PasswordSection() {
                     )}
                 </p>
             )}
-            {options?.keys_exposed && (
+            {offersRenewal && (
                 <>
-                    <p className="b urgent ct">{t("settings.exposed")}</p>
+                    {isExposed ? <p className="b urgent ct">{t("settings.exposed")}</p> : <p>{t("settings.stolen")}</p>}
                     {isUnlocked && !session.shared ? (
                         <div>
-                            <Button variant="primary" onClick={() => setRenewing(true)}>
+                            <Button variant={isExposed ? "primary" : undefined} onClick={() => setRenewing(true)}>
                                 {t("settings.protect")}
                             </Button>
                         </div>

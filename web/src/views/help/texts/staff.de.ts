@@ -231,6 +231,7 @@ export const topics: StaffTopics = {
         pictureAlt: "Ihre Schlüssel und Geräte in den Einstellungen",
         notes: [
             "War ein Passkey darauf, entfernen Sie auch diesen unter {settings.account} › {security.openAccountPage}.",
+            "Kennt jemand Ihr Passwort, wählen Sie auf einem eigenen, bestätigten Gerät {settings.account} › {settings.protect}. Das ersetzt Ihr Passwort und Ihre Schlüssel. Verwaltet die IT Ihr Passwort, fragen Sie dort nach.",
         ],
     },
     talking: {

@@ -222,7 +222,10 @@ export const topics: StaffTopics = {
             "Tell IT. The device keeps its messages until it next connects.",
         ],
         pictureAlt: "Your keys and devices in the settings",
-        notes: ["If it had a passkey, remove that too, under {settings.account} › {security.openAccountPage}."],
+        notes: [
+            "If it had a passkey, remove that too, under {settings.account} › {security.openAccountPage}.",
+            "If somebody else knows your password, select {settings.account} › {settings.protect} on a verified device of your own. That replaces your password and your keys. If IT manages your password, ask them.",
+        ],
     },
     talking: {
         title: "Write a message",

@@ -230,6 +230,7 @@ export const topics: StaffTopics = {
         pictureAlt: "Vos clés et vos appareils dans les paramètres",
         notes: [
             "S’il contenait une clé d’accès, supprimez-la aussi, sous {settings.account} › {security.openAccountPage}.",
+            "Si quelqu’un connaît votre mot de passe, choisissez {settings.account} › {settings.protect} sur un appareil personnel vérifié. Cela remplace votre mot de passe et vos clés. Si le service informatique gère votre mot de passe, adressez-vous à lui.",
         ],
     },
     talking: {

@@ -223,7 +223,10 @@ export const topics: StaffTopics = {
             "Avvisa il servizio informatico. I messaggi restano sul dispositivo finché non si ricollega.",
         ],
         pictureAlt: "Le tue chiavi e i tuoi dispositivi nelle impostazioni",
-        notes: ["Se conteneva una passkey, rimuovi anche quella in {settings.account} › {security.openAccountPage}."],
+        notes: [
+            "Se conteneva una passkey, rimuovi anche quella in {settings.account} › {security.openAccountPage}.",
+            "Se qualcuno conosce la tua password, seleziona {settings.account} › {settings.protect} su un tuo dispositivo verificato. Così sostituisci la password e le chiavi. Se la password è gestita dal servizio informatico, contattalo.",
+        ],
     },
     talking: {
         title: "Scrivere un messaggio",
