@@ -54,6 +54,10 @@ export function auditArea(action: string): string {
     return action.split(".")[0] ?? "";
 }
 
+export function targetsGroup({ action }: Entry): boolean {
+    return auditArea(action) === "groups" || /^directory\.(link_group|unlink_group|group_rules)$/.test(action);
+}
+
 export type Period = "all" | "day" | "week" | "month";
 
 /** The beginning of the selected period. */

@@ -3,7 +3,14 @@ import { Bot, SquareTerminal } from "lucide-react";
 import { useState } from "react";
 import { serverNow } from "../../../client/serverTime.ts";
 import type { AuditEntry } from "../../../client/admin/admin.ts";
-import { auditArea, auditDetails, auditName, periodStart, type Period } from "../../../model/admin/audit.ts";
+import {
+    auditArea,
+    auditDetails,
+    auditName,
+    periodStart,
+    targetsGroup,
+    type Period,
+} from "../../../model/admin/audit.ts";
 import { formatLifetime } from "../../../model/messageLifetime.ts";
 import { formatCount, formatDateTime, groupedHash } from "../../../model/admin/format.ts";
 import { EmptyState } from "../../../design/Empty.tsx";
@@ -16,6 +23,7 @@ import { useDebounced, usePagedList } from "../parts/useAdminApi.ts";
 import { PersonCell } from "../parts/PersonCell.tsx";
 import { AREAS, AUDIT_LABELS, DETAIL_LABELS } from "./auditLabels.ts";
 import { AuditVerification } from "./AuditVerification.tsx";
+import { useTargetNames } from "./useTargetNames.ts";
 
 /** Completes `anna` to `@anna:<this server>`. */
 function toUserId(text: string, own: string): string | undefined {
@@ -42,6 +50,7 @@ export function AuditPage({ back }: { back?: "records" }) {
     const { of, list } = usePagedList<AuditEntry>(JSON.stringify([query, span]), (admin, from) =>
         admin.call("get", "/audit", { query: { ...query, since_ms: periodStart(span, serverNow()), from } }),
     );
+    const targetName = useTargetNames(list.rows);
     const columns = [
         { head: t("audit.what"), cell: (one: AuditEntry) => <EntryText entry={one} /> },
         {
@@ -52,7 +61,7 @@ export function AuditPage({ back }: { back?: "records" }) {
         {
             head: t("audit.toWhom"),
             named: true,
-            cell: (one: AuditEntry) => (one.target ? <bdi className="target">{one.target}</bdi> : null),
+            cell: (one: AuditEntry) => (one.target ? <bdi className="target">{targetName(one)}</bdi> : null),
         },
         {
             head: t("audit.node"),
@@ -150,6 +159,12 @@ function EntryDetails({ entry }: { entry: AuditEntry }) {
         <dl className="kv audit-more">
             <dt>{t("audit.entry")}</dt>
             <dd className="mono">{formatCount(entry.entry, language)}</dd>
+            {targetsGroup(entry) && (
+                <>
+                    <dt>{t("audit.groupId")}</dt>
+                    <dd className="mono">{entry.target}</dd>
+                </>
+            )}
             {entry.reason && (
                 <>
                     <dt>{t("admin.reason")}</dt>

@@ -12,6 +12,7 @@ import { errorMessage } from "../../errorMessage.ts";
 import { Link } from "../../Link.tsx";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { AUDIT_LABELS } from "../audit/auditLabels.ts";
+import { useTargetNames } from "../audit/useTargetNames.ts";
 import { UnreadableMessages } from "../operation/UnreadableMessages.tsx";
 import { UpgradeSummary } from "../operation/UpgradeSummary.tsx";
 import { Skeleton } from "../parts/List.tsx";
@@ -61,6 +62,7 @@ export function OverviewPage() {
         },
         REFRESH_MS,
     );
+    const targetName = useTargetNames(seen?.acts ?? []);
     if (!seen) {
         return (
             <Page title={t("adminReadiness.title")} state={t("adminReadiness.about")}>
@@ -105,7 +107,7 @@ export function OverviewPage() {
                             <li key={entry.entry} className="row">
                                 <span className="grow">
                                     <b>{words ? t(words) : entry.action}</b>{" "}
-                                    {entry.target && <bdi className="dim">{entry.target}</bdi>}
+                                    {entry.target && <bdi className="dim">{targetName(entry)}</bdi>}
                                 </span>
                                 <time className="sm dim nowrap">{formatDateTime(entry.at_ms, language)}</time>
                             </li>

@@ -1,0 +1,38 @@
+// @vitest-environment jsdom
+import { beforeAll, expect, test, vi } from "vitest";
+import { language } from "../src/i18n/i18n.ts";
+import { AuditPage } from "../src/views/admin/audit/AuditPage.tsx";
+import { useAdministrator } from "../src/views/shell/useAdministrator.ts";
+import { render } from "./render.tsx";
+
+const admin = vi.hoisted(() => ({ call: vi.fn() }));
+
+vi.mock("../src/client/admin/admin.ts", () => ({ adminApiOf: () => admin }));
+vi.mock("../src/views/admin/audit/AuditVerification.tsx", () => ({ AuditVerification: () => null }));
+vi.mock("../src/views/admin/parts/PersonCell.tsx", () => ({}));
+vi.mock("../src/views/admin/parts/PageLayout.tsx", () => ({ Page: "div", SearchBox: () => null }));
+vi.mock("../src/views/shell/useAdministrator.ts", () => ({ useAdministrator: vi.fn() }));
+beforeAll(() => language.loadNamespace("admin"));
+
+const entries = [
+    { action: "groups.members", target: "A1" },
+    { action: "groups.delete", target: "B2", details: { name: "Nights" } },
+    { action: "groups.rename", target: "B2", details: { name: "Taken" }, refused: "M_INVALID_PARAM" },
+    { action: "directory.link_group", target: "B2", details: { name: "Late shift" } },
+    { action: "hooks.create", target: "A1", details: { name: "Lab" } },
+].map((one, entry) => ({ entry, at_ms: 0, node: 1, details: {}, ...one }));
+
+test.each([
+    ["an administrator", true, "Ward 4"],
+    ["an auditor", false, "A1"],
+])("%s sees the known names of groups in the audit log", async (_, isAdministrator, first) => {
+    vi.mocked(useAdministrator).mockReturnValue(isAdministrator);
+    admin.call.mockImplementation(async (_method, path, { query }) => {
+        if (path === "/audit") return { entries, next: null };
+        return query.from ? { entries: [{ group_id: "A1", name: "Ward 4" }], next: null } : { entries: [], next: "2" };
+    });
+    const { page } = await render(<AuditPage />, { session: { userId: "@anna:test" } });
+
+    const targets = [...page.querySelectorAll(".target")].map((one) => one.textContent);
+    expect(targets).toEqual([first, "Nights", "Nights", "Late shift", "A1"]);
+});
