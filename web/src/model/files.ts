@@ -44,7 +44,8 @@ export function formatSize(bytes: number | null, language: string): string {
     return new Intl.NumberFormat(language === "en" ? "en-GB" : `${language}-CH`, {
         style: "unit",
         unit: units[unit],
-        unitDisplay: "short",
+        // The short form of "byte" has no plural.
+        unitDisplay: unit === 0 ? "long" : "short",
         maximumFractionDigits: digits,
     }).format(value);
 }
