@@ -5,8 +5,10 @@ use std::path::Path;
 use serde_json::{Value, json};
 use tokio::process::Command;
 
-use super::{ALERTS, ari, command, number, nurse, officer, plan, raise, try_raise, until, wait_for_chat};
-use crate::{Server, ports};
+use super::{
+    ALERTS, ari, command, number, nurse, officer, on_channel, plan, raise, try_raise, until, wait_for_chat,
+};
+use crate::{Server, User, ports};
 
 /// A critical alert to the department `Ward`, by chat and call.
 #[must_use]
@@ -42,6 +44,15 @@ async fn contains(recording: &Path, text: &str) -> bool {
     best > 0.8
 }
 
+/// The outcomes of the calls that have ended, ordered by user id.
+async fn outcomes(officer: &User, alert: &str) -> Vec<String> {
+    let page = officer.get(&format!("{alert}/recipients")).await.expect_ok();
+    let mut recipients = page["recipients"].as_array().unwrap().clone();
+    recipients.sort_by_key(|one| one["person"]["user_id"].to_string());
+    let calls = recipients.iter().filter_map(|one| on_channel(&one["attempts"], "voice", "outcome"));
+    calls.map(str::to_owned).collect()
+}
+
 /// Calls a person, a voicemail, a busy phone and an unknown number, and kills the server during a further call.
 pub async fn drill() {
     let ([http, sip, own], home) = (ports::find_free().unwrap(), tempfile::tempdir().unwrap());
@@ -65,14 +76,16 @@ pub async fn drill() {
     let mut plan = voice_plan("Brand im Labor");
     (plan["language"], plan["answers"]) = (json!("de"), json!(["Ja", "Nein"]));
     let alert = try_raise(&officer, json!({ "plan": plan, "drill": true })).await.expect_ok();
-    until("four calls", async || status().await["waiting"] == 0 && read("ended").lines().count() >= 4).await;
-    let (board, status) = (
-        officer.get(&format!("{ALERTS}/{}", alert["id"].as_str().unwrap())).await.expect_ok(),
-        status().await,
-    );
+    let alert = format!("{ALERTS}/{}", alert["id"].as_str().unwrap());
+    until("four calls", async || outcomes(&officer, &alert).await.len() == 4).await;
+    assert_eq!(outcomes(&officer, &alert).await, ["sent", "unconfirmed", "busy", "refused"]);
+    until("another call to the busy phone", async || read("started").matches(&number(2)).count() > 1).await;
+    until("the recordings", async || [0, 1].iter().all(|index| read("ended").contains(&number(*index))))
+        .await;
+    let (board, status) = (officer.get(&alert).await.expect_ok(), status().await);
     assert_eq!(
         [&board["totals"]["handed_over"], &board["answer_counts"][1], &status["sent"]],
-        [3, 1, 3],
+        [2, 1, 2],
         "{status}"
     );
     wait_for_chat(&nurses[0], "Ihre Antwort: Nein").await;
