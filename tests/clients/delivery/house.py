@@ -117,7 +117,7 @@ class House:
         (self.folder / "trace.log").write_text("".join(self.lines))
 
     def exchange(self, token: str, method: str, path: str, body: Json | None) -> tuple[int, bytes] | None:
-        """Returns nothing while the server is down."""
+        """Returns nothing while the server is down, or too busy for a read."""
         if self.closed.is_set():
             raise Closed
 
@@ -126,7 +126,8 @@ class House:
             with closing(http.client.HTTPConnection(self.host, self.port, timeout=120)) as connection:
                 connection.request(method, path, None if body is None else json.dumps(body), headers)
                 response = connection.getresponse()
-                return None if response.status == 503 else (response.status, response.read())
+                is_away = response.status == 503 or (method, response.status) == ("GET", 429)
+                return None if is_away else (response.status, response.read())
         except (OSError, http.client.HTTPException):
             return None
 
