@@ -41,7 +41,7 @@ pub const CLUSTER: &str = "alphorn";
 pub const STREAM: &str = "ALPHORN_alphorn";
 
 /// Longest time until a node is ready.
-const READY_TIMEOUT: Duration = Duration::from_secs(60);
+const READY_TIMEOUT: Duration = Duration::from_secs(180);
 /// Response timeout, because a node may be paused.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
