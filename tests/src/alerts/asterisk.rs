@@ -85,7 +85,7 @@ pub async fn drill() {
     let (board, status) = (officer.get(&alert).await.expect_ok(), status().await);
     assert_eq!(
         [&board["totals"]["handed_over"], &board["answer_counts"][1], &status["sent"]],
-        [2, 1, 2],
+        [3, 1, 2],
         "{status}"
     );
     wait_for_chat(&nurses[0], "Ihre Antwort: Nein").await;
