@@ -264,6 +264,9 @@ class Pbx:
                 call = CallToPhone(self, message)
                 self.calls.append(call)
                 background(self.phone, call)
+            case "INVITE", Call() if "tag=" in message["To"]:
+                call.trace("confirms its quiet call")
+                self.reply(message, 200, call.description())
             case "INVITE", CallToPhone():
                 call.repeat_response()
             case "CANCEL", CallToPhone():
