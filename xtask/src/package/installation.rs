@@ -1,5 +1,6 @@
 //! Installs each package on a bare Debian 12 system and uses the server as its administrator and two people would.
 
+mod cgroup;
 mod client;
 mod cluster;
 mod demo;

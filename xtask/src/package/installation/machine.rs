@@ -10,6 +10,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 use tempfile::TempDir;
 
 use super::SERVER;
+use super::cgroup::Cgroup;
 use crate::processes::children_of;
 
 const BOOT: &str = include_str!("boot.sh");
@@ -43,6 +44,7 @@ pub(super) fn debian(cache: &Path, further: &str) -> Result<PathBuf> {
 /// A running system. It ends with this value.
 pub(super) struct Machine {
     folder: TempDir,
+    cgroup: Cgroup,
     namespaces: Child,
     /// Process id of its systemd.
     systemd: u32,
@@ -59,7 +61,8 @@ impl Machine {
             .arg("--directory")
             .arg(folder.path());
         ensure!(unpack.status()?.success(), "cannot unpack {}; is this root?", archive.display());
-        let mut command = Command::new("unshare");
+        let cgroup = Cgroup::create()?;
+        let mut command = cgroup.command("unshare");
         command
             .args(["--mount", "--pid", "--fork", "--kill-child", "--net", "--uts", "--ipc", "--cgroup"])
             .args(["sh", "-c", BOOT, "boot"])
@@ -67,7 +70,7 @@ impl Machine {
             .stdin(Stdio::null())
             .stdout(Stdio::null());
         let namespaces = command.spawn().context("cannot run unshare")?;
-        let mut machine = Self { folder, namespaces, systemd: 0 };
+        let mut machine = Self { folder, cgroup, namespaces, systemd: 0 };
         machine.systemd = wait_for("a process of the system", || {
             children_of(machine.namespaces.id())?.first().copied().context("there is none")
         })?;
@@ -112,6 +115,13 @@ impl Machine {
         let check = format!("curl --silent --fail --max-time 5 {SERVER}/ready");
         wait_for("the server", || self.run(&check)).map(drop)
     }
+
+    fn end(&mut self) -> Result<()> {
+        // Its processes end with the first one.
+        self.namespaces.kill()?;
+        self.namespaces.wait()?;
+        wait_for("the end of its processes", || self.cgroup.remove())
+    }
 }
 
 /// Tries until it succeeds.
@@ -130,9 +140,8 @@ pub(super) fn wait_for<T>(what: &str, attempt: impl Fn() -> Result<T>) -> Result
 
 impl Drop for Machine {
     fn drop(&mut self) {
-        // Its processes end with the first one.
-        if let Err(error) = self.namespaces.kill().and_then(|()| self.namespaces.wait()) {
-            eprintln!("warning: the test system still runs: {error}");
+        if let Err(error) = self.end() {
+            eprintln!("warning: the test system still runs: {error:#}");
         }
     }
 }
