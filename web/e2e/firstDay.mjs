@@ -1,7 +1,7 @@
 // `node e2e/firstDay.mjs URL`: goes from the setup page of an installed server to an encrypted message, a call and an alert.
 // `cargo xtask package test` runs it with the address that the installation prints.
 import assert from "node:assert/strict";
-import { Browser } from "./harness.mjs";
+import { Browser, consoleErrors } from "./harness.mjs";
 import { withMedia } from "./media.mjs";
 import { ANNA, BEAT, hearEachOther, press } from "./tests/calls.mjs";
 import { twoPeopleTalk } from "./tests/first-start.mjs";
@@ -32,6 +32,10 @@ try {
     await call(a, b);
     await alert(a, b);
     assert.deepEqual(browser.faults, []);
+} catch (error) {
+    for (const page of browser.chromium.contexts().flatMap((context) => context.pages()))
+        console.error(`--- ${page.url()}\n${await page.innerText("body").catch(String)}`, consoleErrors(page));
+    throw error;
 } finally {
     await browser.stop();
 }
