@@ -253,10 +253,15 @@ def busy():
     return [server], ["ProcessorHigh"]
 
 
+def blind():
+    """Prometheus has no target. This fault gets a Prometheus of its own."""
+    return [], ["MetricsMissing"]
+
+
 def start_faults(names):
     """Returns the servers and the expected alerts of each job."""
     single = healthy, records, alone, restored, full, crowded, crashing, unlocked, leavers, wrong_clock, hanging_disk, little_memory, busy
-    faults = {fault.__name__: fault for fault in single}
+    faults = {fault.__name__: fault for fault in (*single, blind)}
     faults |= {fault.__name__: partial(fault, FOLDER) for fault in (cloned, lost_site, slow_link, untrimmed)}
     if set(names) - set(faults):
         sys.exit(f"expected some of {', '.join(faults)}")
@@ -286,9 +291,8 @@ def main():
     faults = start_faults(sys.argv[1:])
     waiting = {(job, f"Alphorn{name}") for job, (_, names) in faults.items() for name in names}
     watchers = [start_prometheus("watching", {job: servers for job, (servers, _) in faults.items()})]
-    if not sys.argv[1:]:
-        waiting.add(("blind", "AlphornMetricsMissing"))
-        watchers.append(start_prometheus("blind", {}))
+    if "alphorn-blind" in faults:
+        watchers.append(start_prometheus("alphorn-blind", {}))
     begin, seen = time.monotonic(), set()
     print(f"# waiting for {len(waiting)} alerts, in {FOLDER}")
     while waiting and (minutes := (time.monotonic() - begin) / 60) < MINUTES_MAX:
