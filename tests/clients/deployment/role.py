@@ -1,5 +1,6 @@
 """Runs the Ansible role against bare Debian systems, each with its own systemd and address."""
 
+import atexit
 import json
 import os
 import re
@@ -15,6 +16,7 @@ from network import PASSWORD, Writer, address, check, connect, create_bridge, re
 SYSTEM, PACKAGE = sys.argv[1:]
 TEMPORARY = tempfile.TemporaryDirectory(dir=Path(SYSTEM).parent, ignore_cleanup_errors=True)
 FOLDER = Path(TEMPORARY.name)
+CGROUPS = run("findmnt", "--first-only", "--noheadings", "--types=cgroup2", "--output=TARGET").strip()
 ENTER = "--all env --ignore-environment PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root LC_ALL=C.UTF-8 sh -c"
 
 
@@ -23,8 +25,13 @@ class Machine:
         root = Path(tempfile.mkdtemp(dir=FOLDER))
         root.chmod(0o755)
         run("tar", "--extract", "--numeric-owner", "--file", SYSTEM, "--directory", root)
-        namespaces = "--mount --pid --fork --kill-child --net --uts --ipc --cgroup".split()
-        self.process = subprocess.Popen(["unshare", *namespaces, "sh", "xtask/src/package/installation/boot.sh", root], stdout=subprocess.DEVNULL)
+        # Each systemd needs a cgroup of its own. Otherwise it would stop the services of the others.
+        self.cgroup = Path(tempfile.mkdtemp(prefix="alphorn-", dir=CGROUPS))
+        self.cgroup.chmod(0o755)
+        namespaces = "--mount --pid --fork --kill-child --net --uts --ipc --cgroup"
+        boot = f'echo $$ >"$0/cgroup.procs" && exec unshare {namespaces} sh xtask/src/package/installation/boot.sh "$1"'
+        self.process = subprocess.Popen(["sh", "-c", boot, self.cgroup, root], stdout=subprocess.DEVNULL)
+        atexit.register(self.end)
         children = Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children")
         self.systemd = wait_for("a process", lambda: children.read_text().strip())
         wait_for("systemd", lambda: Path(f"/proc/{self.systemd}/comm").read_text() == "systemd\n")
@@ -37,6 +44,12 @@ class Machine:
 
     def server(self):
         return self.run("systemctl show --value --property MainPID alphorn")
+
+    def end(self):
+        self.process.kill()
+        self.process.wait()
+        wait_for("the end of a machine", lambda: "populated 0" in (self.cgroup / "cgroup.events").read_text())
+        run("find", self.cgroup, "-depth", "-type", "d", "-delete")
 
 
 def play(machines, *options, package=PACKAGE, config=None, **variables):
@@ -117,6 +130,3 @@ output, changed = play(machines, "--limit", "chat4", alphorn_replaces=1, **upgra
 check("an empty machine replaces the first one, instead of creating a second cluster", changed, output)
 writer.urls = [machine.url for machine in machines]
 writer.finish()
-for machine in machines:
-    machine.process.kill()
-    machine.process.wait()
