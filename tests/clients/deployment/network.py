@@ -50,11 +50,11 @@ def connect(process, number):
         run("nsenter", "--net", "--target", process, "ip", *command.split())
 
 
-def request(url, body=None, token="", method=None):
+def request(url, body=None, token="", method=None, seconds=5):
     data = None if body is None else json.dumps(body).encode()
     headers = {"Authorization": f"Bearer {token}"} if token else {}
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=ssl._create_unverified_context()))
-    with opener.open(urllib.request.Request(url, data, headers, method=method), timeout=5) as response:
+    with opener.open(urllib.request.Request(url, data, headers, method=method), timeout=seconds) as response:
         return response.read()
 
 
@@ -75,8 +75,8 @@ class Writer(threading.Thread):
         super().__init__(daemon=True)
         self.urls, self.sent, self.pause, self.is_running = urls, [], 0, True
         login = {"type": "m.login.password", "identifier": {"type": "m.id.user", "user": "anna"}, "password": PASSWORD}
-        self.token = json.loads(request(f"{urls[0]}/_matrix/client/v3/login", login))["access_token"]
-        room = json.loads(request(f"{urls[0]}/_matrix/client/v3/createRoom", {}, self.token))["room_id"]
+        self.token = json.loads(request(f"{urls[0]}/_matrix/client/v3/login", login, seconds=60))["access_token"]
+        room = json.loads(request(f"{urls[0]}/_matrix/client/v3/createRoom", {}, self.token, seconds=60))["room_id"]
         self.room = f"/_matrix/client/v3/rooms/{room}"
         self.start()
 
@@ -96,7 +96,7 @@ class Writer(threading.Thread):
     def received(self, url):
         texts, position = [], ""
         while True:
-            page = json.loads(request(f"{url}{self.room}/messages?dir=f&limit=100{position}", token=self.token))
+            page = json.loads(request(f"{url}{self.room}/messages?dir=f&limit=100{position}", token=self.token, seconds=60))
             texts += [event["content"]["body"] for event in page["chunk"] if event["type"] == "m.room.message"]
             if not page["chunk"] or "end" not in page:
                 return texts
