@@ -74,14 +74,15 @@ def kills(folder):
     until("a part of the file", lambda: any(target.glob("files/*/*.age")), pause=0.001)
     live.kill()
     assert len(list(target.glob("files/*/*.age"))) < 10
-    assert len(copy.run("restore", "--at", "latest", "--key", key)["media_problems"]) == 1
+    assert len(copy.run("restore", "--at", "latest", "--key", key, "--with-files")["media_problems"]) == 1
     live.start().wait()
     assert "problem" not in (report := live.rehearse(rehearsal_key)), report
     until("the interrupted snapshot is deleted", lambda: len(list(target.glob("parts/*"))) == 1)
     passed("a server that is killed during a snapshot and during a file completes its backup")
     shutil.rmtree(copy.data)
-    for step in ["alphorn.db", "check-restored.db", "media/**/*"]:
-        restore = spawn(copy.command("restore", "--at", "latest", "--key", key), copy.log)
+    # The signing key is written just before the database is checked.
+    for step in ["alphorn.db", "signing.key", "media/**/*"]:
+        restore = spawn(copy.command("restore", "--at", "latest", "--key", key, "--with-files"), copy.log)
         marker = copy.data / "restoring"
         until(step, lambda: any(copy.data.glob(step)), pause=0.001)
         kill(restore)

@@ -19,6 +19,8 @@ from datetime import datetime, timezone
 
 CLIENT = "/_matrix/client/v3"
 PASSWORD = "anna-in-the-alps"
+# A debug build on a busy machine needs minutes to decrypt a large file.
+HANG_SECONDS = 900
 processes = []
 
 
@@ -66,9 +68,9 @@ def tool(*command, **options):
     return done.stdout
 
 
-def request(port, method, path, body=None, headers=None):
+def request(port, method, path, body=None, headers=None, seconds=20):
     """Returns the status, which is 0 without a response, and the body."""
-    with closing(http.client.HTTPConnection("127.0.0.1", port, timeout=20)) as connection:
+    with closing(http.client.HTTPConnection("127.0.0.1", port, timeout=seconds)) as connection:
         with suppress(OSError, http.client.HTTPException):
             connection.request(method, path, json.dumps(body) if isinstance(body, dict) else body, headers or {})
             response = connection.getresponse()
@@ -91,7 +93,7 @@ class Server:
         return [*self.prefix, os.environ["ALPHORN_BIN"], "--config", self.config, *map(str, words)]
 
     def attempt(self, *words):
-        return subprocess.run(self.command("--json", *words), capture_output=True, text=True, timeout=240)
+        return subprocess.run(self.command("--json", *words), capture_output=True, text=True, timeout=HANG_SECONDS)
 
     def run(self, *words):
         done = self.attempt(*words)
@@ -123,8 +125,8 @@ class Server:
         self.token = other.token
         return self
 
-    def request(self, method, path, body=None):
-        return request(self.port, method, path, body, {"Authorization": f"Bearer {self.token}"} if self.token else {})
+    def request(self, method, path, body=None, **options):
+        return request(self.port, method, path, body, {"Authorization": f"Bearer {self.token}"} if self.token else {}, **options)
 
     def call(self, method, path, body=None):
         status, response = self.request(method, path, body)
@@ -142,7 +144,7 @@ class Server:
         return self.call("POST", "/_matrix/media/v3/upload", content)["content_uri"]
 
     def download(self, uri):
-        return self.request("GET", uri.replace("mxc://", "/_matrix/client/v1/media/download/"))[1]
+        return self.request("GET", uri.replace("mxc://", "/_matrix/client/v1/media/download/"), seconds=HANG_SECONDS)[1]
 
     def events(self, room):
         """Returns the ids of the messages in a room, oldest first."""
