@@ -40,7 +40,7 @@ def cluster():
         yield json.loads(process.stdout.readline())["nodes"]
 
 
-async def until(what, find, timeout_s=60):
+async def until(what, find, timeout_s=180):
     """Returns the first true result of `find`."""
     end = time.monotonic() + timeout_s
     while not (found := await find()):

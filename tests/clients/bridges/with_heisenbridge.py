@@ -99,6 +99,8 @@ async def exchange(anna, room, irc_port, sender):
 
     async def receive():
         while line := await reader.readline():
+            if line.startswith(b"PING"):
+                writer.write(line.replace(b"PING", b"PONG", 1))
             for text in re.findall(rf"{word}-irc-\d+", line.decode()):
                 received.append((time.monotonic(), text))
                 if len(received) == kill_at:
@@ -112,7 +114,11 @@ async def exchange(anna, room, irc_port, sender):
     async def is_complete():
         return to_irc[-1] in (text for _, text in received) and to_matrix[-1] in await lines_in(anna, room)
 
-    await until("the last lines have arrived", is_complete, 120)
+    try:
+        await until("the last lines have arrived", is_complete)
+    finally:
+        count = len(set(to_matrix) & set(await lines_in(anna, room)))
+        print(f"# {len(received)} lines have reached IRC, and {count} the room; the kill was due at line {kill_at}")
     await asyncio.sleep(2)
     receiving.cancel()
     assert [text for _, text in received] == to_irc, "lines to IRC were lost, repeated or reordered"

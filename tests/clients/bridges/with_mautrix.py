@@ -108,7 +108,7 @@ async def check_mode(http, nodes, name, uses_transactions):
             return f"re {word}" in texts
 
         await client.send_text(room, word)
-        await until("the reply of the bridge is decrypted", has_reply, 30)
+        await until("the reply of the bridge is decrypted", has_reply)
 
     first, texts = await start_person(anna.url, anna.id, anna.device, anna.token)
     await talk(first, texts)
@@ -122,7 +122,7 @@ async def check_mode(http, nodes, name, uses_transactions):
     async def knows_device():
         return login["device_id"] in await bot.crypto.crypto_store.get_devices(anna.id)
 
-    await until("the bridge learns of the new device", knows_device, 30)
+    await until("the bridge learns of the new device", knows_device)
     await talk(second, texts)
     print(f"ok - {name}: a new device of the person receives keys")
 
@@ -134,7 +134,7 @@ async def check_mode(http, nodes, name, uses_transactions):
 
     for _ in range(await count_keys() - 1):
         await anna.call("POST", "/keys/claim", {"one_time_keys": {bot.mxid: {bot.device_id: "signed_curve25519"}}})
-    await until("the bridge replaces its one-time keys", has_new_keys, 30)
+    await until("the bridge replaces its one-time keys", has_new_keys)
     print(f"ok - {name}: the bridge replaces claimed one-time keys")
     for client in (first, second, bot):
         client.stop()

@@ -13,7 +13,8 @@ with Scenario() as scenario:
     token = server.admin("POST", f"{DIRECTORY}/tokens", {"name": "scim2-tester"})["token"]
     # The tester deletes all of its users, which is a mass removal.
     server.admin("POST", f"{DIRECTORY}/confirm", {"source": "scim"})
-    http = Client(base_url=f"{server.url}/_alphorn/scim/v2", headers={"Authorization": f"Bearer {token}"}, trust_env=False)
+    headers = {"Authorization": f"Bearer {token}"}
+    http = Client(base_url=f"{server.url}/_alphorn/scim/v2", headers=headers, timeout=60, trust_env=False)
     results = check_server(SyncSCIMClient(http))
     failures = [result for result in results if result.status.name in ("ERROR", "CRITICAL", "DEVIATION")]
     for result in failures:

@@ -10,7 +10,7 @@ from report import Report, ensure
 from users import eventually, path
 
 
-async def hole(anna, ben, count):
+async def miss_messages(anna, ben, count):
     room = await anna.create_room("12")
     await ben.join(room, anna.site)
     await ben.say(room, "before")
@@ -18,6 +18,10 @@ async def hole(anna, ben, count):
     await anna.sees_membership(room, ben, "leave")
     for first in range(0, count, 50):
         await asyncio.gather(*(anna.say(room, f"missed n{number}") for number in range(first, first + 50)))
+    return room
+
+
+async def hole(anna, ben, room, count):
     await ben.join(room, anna.site)
     await ben.say(room, "after")
     started = time.monotonic()
@@ -66,7 +70,9 @@ async def scenario(world):
     report, both = Report(), [sites.Alphorn(world, label) for label in ["hq", "east"]]
     await report.require("both servers start", world.start())
     anna, ben = [await site.register("one") for site in both]
-    await report.check("a hole is filled in its place", hole(anna, ben, world.options.messages))
+    # Writing them can take longer than a step may. Each request has a time limit of its own.
+    room = await miss_messages(anna, ben, world.options.messages)
+    await report.check("a hole is filled in its place", hole(anna, ben, room, world.options.messages))
     await report.check("only what the other site has is trimmed", trimming(world, anna, ben))
     await report.check("the tables follow from the logs", check_stores(world))
     return report.finish()

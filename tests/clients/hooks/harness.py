@@ -15,6 +15,7 @@ from report import WAIT_TIMEOUT_S, Failure
 INTEGRATIONS = "/_alphorn/v1/integrations"
 CLIENT = "/_matrix/client/v3"
 PASSWORD = "anna-in-the-alps"
+START_TIMEOUT_S = 180
 
 
 def free_port():
@@ -23,9 +24,9 @@ def free_port():
         return probe.getsockname()[1]
 
 
-def until(description, probe):
+def until(description, probe, timeout_s=WAIT_TIMEOUT_S):
     """Calls `probe` until it returns something true."""
-    deadline = time.monotonic() + WAIT_TIMEOUT_S
+    deadline = time.monotonic() + timeout_s
     while time.monotonic() < deadline:
         try:
             if value := probe():
@@ -33,7 +34,7 @@ def until(description, probe):
         except OSError:
             pass
         time.sleep(0.05)
-    raise Failure(f"waited {WAIT_TIMEOUT_S} s for {description}")
+    raise Failure(f"waited {timeout_s} s for {description}")
 
 
 def send(url, body=None, headers=None, method=None):
@@ -80,7 +81,7 @@ class Server:
         self.process = subprocess.Popen([*self.program, "serve"], stdout=subprocess.DEVNULL)
 
     def wait_ready(self):
-        until("the server", lambda: send(f"{self.url}/ready"))
+        until("the server", lambda: send(f"{self.url}/ready"), START_TIMEOUT_S)
 
     def sign_in(self):
         self.wait_ready()

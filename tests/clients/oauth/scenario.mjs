@@ -131,7 +131,8 @@ const steps = {
 
     "10,000 registrations leave the log as it was": async () => {
         const ask = await server.as(admin);
-        const position = async () => (await ask("GET", "/sync?timeout=0")).next_batch;
+        // A token starts with `v1.<epoch>.<seq>`. The rest also changes with presence, which is not in the log.
+        const position = async () => (await ask("GET", "/sync?timeout=0")).next_batch.match(/^v1\.\d+\.\d+/)[0];
         const before = await position();
         const register = async (number) => {
             const body = JSON.stringify({ ...metadata, client_name: `Client ${number}` });
@@ -218,6 +219,9 @@ const steps = {
     "without the provider: an administrator issues a code": async () => {
         await zoe.context().close();
         const page = await browser.visit(server);
+        // If the provider has been silent for long enough, an alert about it covers the buttons.
+        const later = page.locator('.al-popup[aria-label$=": provider"] button:text-is("Answer later")');
+        await page.addLocatorHandler(later, () => later.dispatchEvent("click"));
         await signIn(page, admin);
         await page.goto(`${server.url}/admin/people/${encodeURIComponent("@zoe.muller:localhost")}`);
         await page.waitForSelector('p:has-text("Hospital account · 1 passkey")');
@@ -243,7 +247,7 @@ for (const [index, [name, step]] of Object.entries(steps).entries()) {
     for (const page of error ? [app, zoe] : [])
         console.log(`# ${page?.url()}: ${await page?.innerText("body").catch(() => "")}`.slice(0, 900));
     failed ||= Boolean(error);
-    if (failed && index > 2) break;
+    if (error && index > 2) break;
 }
 const faults = browser.faults.filter((fault) => !fault.includes("fonts.googleapis.com"));
 for (const fault of faults) console.log(`not ok - ${fault}`);
