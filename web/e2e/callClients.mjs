@@ -41,7 +41,6 @@ async function openFirefox({ server, pages, cleanups }) {
     await page.start();
     pages.push(page);
     await page.goto(server.url);
-    await page.evaluate(() => localStorage.setItem("alphorn.guide", "9999999999999"));
     // This is early enough, because the code of calls is loaded after the sign-in.
     await withMedia({ ...BEAT, frameMs: 200 }, { checked: true }).prepare({ addInitScript: page.evaluate.bind(page) });
     return page;
@@ -53,7 +52,7 @@ async function withFirefox(world) {
     const { a, anna, room } = await startCall(world, [ENCRYPTION]);
     const beat = await server.person("beat");
     await (await server.as(beat))("POST", `/rooms/${encodeURIComponent(room)}/join`, {});
-    await signIn(b, beat);
+    await b.signIn(beat);
     await b.click('.rrow:has-text("Ward")');
     await b.click('.main > header button:has-text("Join")');
     await press(b, "Camera");

@@ -77,6 +77,8 @@ export class Firefox {
         return until(`${selector} in Firefox`, async () => {
             const element = await this.evaluate(find, selector);
             return state === "detached" ? !element : element;
+        }).catch(async (error) => {
+            throw new Error(`${error.message}, which shows:\n${await this.evaluate(() => document.body.innerText)}`);
         });
     }
 
@@ -91,6 +93,15 @@ export class Firefox {
     async fill(selector, text) {
         const [id] = Object.values(await this.waitForSelector(selector));
         await this.#send("ElementSendKeys", { id, text });
+    }
+
+    /** Signs in on the open page, and postpones the setup guide. */
+    async signIn({ name, password }) {
+        await this.evaluate(() => localStorage.setItem("alphorn.guide", "9999999999999"));
+        await this.fill('input[name="user"]', name);
+        await this.fill('input[name="password"]', password);
+        await this.click('button[type="submit"]');
+        await this.waitForSelector(".side, .tabs");
     }
 
     #send(command, parameters) {

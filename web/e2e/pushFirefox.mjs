@@ -56,11 +56,7 @@ try {
     };
     await firefox.start({ sound: false, preferences });
     await firefox.goto(server.url);
-    await firefox.evaluate(() => localStorage.setItem("alphorn.guide", "9999999999999"));
-    await firefox.fill('input[name="user"]', anna.name);
-    await firefox.fill('input[name="password"]', anna.password);
-    await firefox.click('button[type="submit"]');
-    await firefox.waitForSelector(".side, .tabs");
+    await firefox.signIn(anna);
 
     browser = await Browser.start({ shell: true });
     const sender = await browser.visit(server);
