@@ -53,6 +53,6 @@ export async function alertWithoutMajority({ cluster, browser }) {
     await look(desk, "outage-board");
 
     for (const at of [1, 2]) cluster.node(at).thawLog();
-    await phone.getByText("Raised during an outage").first().waitFor({ timeout: 60_000 });
+    await phone.getByText("Raised during an outage").first().waitFor();
     return `shown on another node after ${shownMs} ms`;
 }

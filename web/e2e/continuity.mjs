@@ -4,7 +4,7 @@ import { mkdirSync } from "node:fs";
 import { loadavg } from "node:os";
 import { alertWithoutMajority } from "./alertOutage.mjs";
 import { Cluster, nextVersion } from "./cluster.mjs";
-import { Browser, signIn, until } from "./harness.mjs";
+import { Browser, offlineReady, signIn, until } from "./harness.mjs";
 
 const MESSAGES = 50;
 const RESUMED_MS = 2_000;
@@ -118,8 +118,8 @@ async function sendDuringFailure(cluster, browser, fail, recover, resumedMs = RE
         await write(page, text);
     }
     const node = cluster.node(2);
-    await until("all are stored", async () => (await stored(node, anna.token, room)).length >= MESSAGES, 60_000);
-    await until("all have arrived", async () => (await shown(other, "msg-")).length >= MESSAGES, 60_000);
+    await until("all are stored", async () => (await stored(node, anna.token, room)).length >= MESSAGES);
+    await until("all have arrived", async () => (await shown(other, "msg-")).length >= MESSAGES);
     await sleep(1_000);
     const events = await stored(node, anna.token, room);
     assert(events.length === MESSAGES, `${events.length} events instead of ${MESSAGES}`);
@@ -200,12 +200,7 @@ const tests = {
         await until("the messages have arrived", async () => (await shown(page, "old-")).length === 3);
         await write(page, "mine-0");
         await until("the message has arrived", async () => (await shown(other, "mine-")).length === 1);
-        await page.evaluate(() => navigator.serviceWorker.ready.then(() => true));
-        await until(
-            "the service worker controls the page",
-            () => page.evaluate(() => navigator.serviceWorker.controller !== null),
-            90_000,
-        );
+        await offlineReady(page);
         for (const node of cluster.nodes) node.kill();
         const began = Date.now();
         await until("the page reports it", async () => (await connectionState(page)) === "offline");
@@ -225,7 +220,7 @@ const tests = {
         await page.waitForSelector(`.msg.wait:has-text("mine-2")`);
         for (const node of cluster.nodes) await node.up();
         const up = Date.now();
-        await until("they have arrived", async () => (await shown(other, "mine-")).length === 3, 60_000);
+        await until("they have arrived", async () => (await shown(other, "mine-")).length === 3);
         const arrived = Date.now() - up;
         await until("no message is waiting", async () => (await page.$$(".msg.wait")).length === 0);
         await sleep(1_500);
@@ -252,19 +247,16 @@ const tests = {
         const toTop = async (wanted) => {
             const seen = new Set();
             await page.waitForSelector(".tl .msg");
-            await until(
-                `${wanted} is reached`,
-                async () => {
-                    for (const text of await shown(page, "deep-")) seen.add(text);
-                    await page.$eval(".tl", (list) => (list.scrollTop = Math.max(0, list.scrollTop - 500)));
-                    await sleep(60);
-                    return seen.has(wanted);
-                },
-                40_000,
-            );
+            await until(`${wanted} is reached`, async () => {
+                for (const text of await shown(page, "deep-")) seen.add(text);
+                await page.$eval(".tl", (list) => (list.scrollTop = Math.max(0, list.scrollTop - 500)));
+                await sleep(60);
+                return seen.has(wanted);
+            });
             return seen.size;
         };
         const online = await toTop("deep-0");
+        await offlineReady(page);
         await sleep(2_000);
         for (const node of cluster.nodes) node.kill();
         await page.reload();
@@ -294,7 +286,7 @@ const tests = {
         );
         for (const node of cluster.nodes) node.thawLog();
         const thawed = Date.now();
-        await until("they have arrived", async () => (await shown(other, "calm-")).length === 4, 60_000);
+        await until("they have arrived", async () => (await shown(other, "calm-")).length === 4);
         const arrived = Date.now() - thawed;
         await until("the page is online", async () => (await connectionState(page)) === "ok");
         await sleep(1_000);
@@ -326,7 +318,7 @@ const tests = {
         const words = await page.textContent(".bar");
         assert(words.includes("can’t be saved on this device"), `the banner says ${words}`);
         for (const node of cluster.nodes) await node.up();
-        await until("it has arrived", async () => (await shown(other, "full-")).length === 2, 60_000);
+        await until("it has arrived", async () => (await shown(other, "full-")).length === 2);
         assert((await stored(cluster.node(2), anna.token, room)).length === 2, "not two events");
         return "messages are sent, and the banner says that they cannot be saved";
     },
@@ -334,11 +326,7 @@ const tests = {
     "a new version is installed while the page is open": async ({ cluster, browser }) => {
         const front = cluster.node(0).front ?? (await cluster.front(cluster.node(0)));
         const { page, other } = await openRoom(cluster, browser, { at: { url: front.url } });
-        await until(
-            "the service worker controls the page",
-            () => page.evaluate(() => navigator.serviceWorker.controller !== null),
-            90_000,
-        );
+        await offlineReady(page);
         const next = nextVersion();
         front.dist = next.folder;
         const versions = () =>
@@ -374,7 +362,7 @@ const tests = {
         );
         await until("the old version is deleted", async () => (await versions()) === 1);
         for (const node of cluster.nodes) await node.up();
-        await until("it has arrived", async () => (await shown(other, "new-")).length === 1, 60_000);
+        await until("it has arrived", async () => (await shown(other, "new-")).length === 1);
         await until("no message is waiting", async () => (await page.$$(".msg.wait")).length === 0);
         assertSame(await shown(other, "new-"), ["new-1"], "messages on the other page");
         if (front === cluster.node(0).front) front.dist = null;
@@ -396,7 +384,7 @@ const tests = {
         const again = await page.context().newPage();
         await page.close().catch(() => undefined);
         await again.goto(cluster.node(0).url);
-        await until("all have arrived", async () => (await shown(other, "kill-")).length >= wanted.length, 60_000);
+        await until("all have arrived", async () => (await shown(other, "kill-")).length >= wanted.length);
         await sleep(1_500);
         assertSame(await shown(other, "kill-"), wanted, "messages on the other page");
         assert(
@@ -428,15 +416,11 @@ const tests = {
         }
         reading = false;
         await talking;
-        await until(
-            "all are readable",
-            async () => {
-                await other.$eval(".tl", (list) => (list.scrollTop = list.scrollHeight));
-                const locked = await other.$$eval(".msg .locked", (all) => all.length);
-                return locked === 0 && (await shown(other, `key-${count - 1}`)).length === 1;
-            },
-            60_000,
-        );
+        await until("all are readable", async () => {
+            await other.$eval(".tl", (list) => (list.scrollTop = list.scrollHeight));
+            const locked = await other.$$eval(".msg .locked", (all) => all.length);
+            return locked === 0 && (await shown(other, `key-${count - 1}`)).length === 1;
+        });
         return `${count} messages, ${rounds} reloads, all messages readable`;
     },
 
@@ -496,7 +480,7 @@ const tests = {
             wanted.push(`tab-${at}`);
             await write(second, `tab-${at}`);
         }
-        await until("all have arrived", async () => (await shown(other, "tab-")).length >= wanted.length, 60_000);
+        await until("all have arrived", async () => (await shown(other, "tab-")).length >= wanted.length);
         await sleep(1_500);
         assertSame(await shown(other, "tab-"), wanted, "messages on the other page");
         assertSame(await shown(second, "tab-"), wanted, "messages in the second tab");
