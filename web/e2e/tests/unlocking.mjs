@@ -29,6 +29,29 @@ async function matchEmoji(...pages) {
 }
 
 export const tests = {
+    "unlocking: the first device does not seem locked while its signature is on its way": async (world) => {
+        const { anna } = await ward(world.server);
+        const page = await computer(world, { guide: true });
+
+        // The sync makes the page fetch its own device, which is not signed yet. The news of the signature is late.
+        let isSyncStalled = false;
+        await page.route(/\/sync/, async (route) => {
+            const response = await route.fetch({ timeout: 0 }).catch(() => null);
+            if (response && !isSyncStalled) await route.fulfill({ response });
+        });
+        const unsigned = page.waitForResponse(
+            async (response) => response.url().endsWith("/keys/query") && (await response.json()).master_keys[anna.id],
+        );
+        await page.route("**/keys/signatures/upload", async (route) => {
+            await unsigned;
+            isSyncStalled = true;
+            await route.continue();
+        });
+        await signIn(page, anna);
+
+        assert.match(await page.getByRole("dialog").innerText(), /Step 1 of/);
+    },
+
     "unlocking: the password opens the history after the only browser is lost, also when it was changed elsewhere":
         async (world) => {
             const { anna, phone } = await annaOnPhone(world);

@@ -267,6 +267,11 @@ export class Security extends Store<SecurityView> {
             let mine = await look();
             if (mine && (await this.#finishIdentity(mine.crossSigningVerified && !this.#signatureLost)))
                 mine = await look();
+            // The SDK learns of a new signature from a key query, and forgets it with the response to an earlier one.
+            if (!mine?.crossSigningVerified) {
+                await crypto.userHasCrossSigningKeys(me, true);
+                mine = await look();
+            }
             const verified = mine?.crossSigningVerified === true;
             const storage = await this.#ownRecoveryKey();
             const backup = await crypto.getKeyBackupInfo();
