@@ -32,7 +32,7 @@ if [ "${for_tests:-}" = true ]; then
   # Drills connect simulated machines.
   need ip || packages+=(iproute2)
   # Drills change the clock of a node.
-  compgen -G '/usr/lib/*/faketime/libfaketime.so.1' >/dev/null || [ -e /usr/lib/faketime/libfaketime.so.1 ] ||
+  compgen -G '/usr/lib/*/faketime/libfaketimeMT.so.1' >/dev/null || [ -e /usr/lib/faketime/libfaketimeMT.so.1 ] ||
     [ -e "${ALPHORN_FAKETIME:-}" ] || packages+=(libfaketime)
   if [[ " $* " =~ \ --(full|all|suites)\  ]]; then
     # Real phones, and what the desktop program is built with.

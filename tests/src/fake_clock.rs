@@ -8,11 +8,11 @@ use tempfile::TempDir;
 
 use crate::binary::environment;
 
-/// Paths of Debian's package.
+/// Paths of Debian's package. The variant without `MT` sometimes gives the real time to a process with several threads.
 const DEFAULT_PATHS: [&str; 3] = [
-    "/usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1",
-    "/usr/lib/aarch64-linux-gnu/faketime/libfaketime.so.1",
-    "/usr/lib/faketime/libfaketime.so.1",
+    "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1",
+    "/usr/lib/aarch64-linux-gnu/faketime/libfaketimeMT.so.1",
+    "/usr/lib/faketime/libfaketimeMT.so.1",
 ];
 /// Environment variable with another path.
 const PATH_VARIABLE: &str = "ALPHORN_FAKETIME";

@@ -70,7 +70,7 @@ def locked(folder):
     copy.kill()
     passed("SeaweedFS: the lock holds, the backup survives a kill of both servers, and a rehearsal and a restore pass")
     before, objects = now_ms() + 1000, seaweed.rclone("lsf", "--recursive", "--s3-versions", ":s3:locked").stdout
-    live.prefix = ["faketime", "--exclude-monotonic", "-f", "+3650d"]
+    live.prefix = ["faketime", "-m", "--exclude-monotonic", "-f", "+3650d"]
     live.start().room()
     until("the error", lambda: "its clock differs from the server's" in str(live.status()["errors"]))
     time.sleep(3)

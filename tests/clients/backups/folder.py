@@ -174,7 +174,7 @@ def weeks(folder):
         live.kill()
         # A little more than a day, as between two real checks.
         offset = day * 86_460
-        live.prefix = ["faketime", "--exclude-monotonic", "-f", f"+{offset}"]
+        live.prefix = ["faketime", "-m", "--exclude-monotonic", "-f", f"+{offset}"]
         live.start()
         now = lambda: now_ms() + offset * 1000
         until("the snapshot", lambda: now() - live.status()["last_snapshot_at_ms"] < 2 * 86_400_000)
@@ -205,7 +205,7 @@ def wrong_clocks(folder):
     before_errors = format_time(now_ms())
     for offset in ["+3650d", "+0", "-3650d", "+0", "+2h", "+0"]:
         live.kill()
-        live.prefix = ["faketime", "--exclude-monotonic", "-f", offset]
+        live.prefix = ["faketime", "-m", "--exclude-monotonic", "-f", offset]
         before = live.start().status()["last_segment_at_ms"]
         messages.append(live.say(room, offset))
         until("the segment", lambda: (status := live.status())["records"] == status["last_record"] and status["last_segment_at_ms"] != before)

@@ -96,7 +96,7 @@ def locks(folder):
     seaweed.rclone("delete", "--s3-versions", "--exclude=*.txt", ":s3:locked")
     assert "a held message" in segments()
     passed("a segment is deleted when its lock ends, and the lock of a held one is extended")
-    live.prefix, before = ["faketime", "--exclude-monotonic", "-f", "+3650d"], segments()
+    live.prefix, before = ["faketime", "-m", "--exclude-monotonic", "-f", "+3650d"], segments()
     live.start().say(rooms["free"], "from the future")
     assert "clock" in live.refusal("journal", "flush") and segments() == before
     passed("a server whose clock is ten years ahead locks nothing")

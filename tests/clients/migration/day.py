@@ -79,7 +79,7 @@ def work(ward, process, path, messages):
 
 def two_days_later(server):
     """Starts the server, and returns a function that says whether it has compacted its log since."""
-    [library] = glob.glob("/usr/lib/*/faketime/libfaketime.so.1")
+    [library] = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
     server.environment |= {"LD_PRELOAD": library, "FAKETIME": "+2d", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
     log = Path(server.processes.folder, f"{server.name}.log")
     log.write_text("")

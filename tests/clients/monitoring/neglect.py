@@ -202,7 +202,7 @@ def wrong_clock():
     """The clock of another site is two minutes behind."""
     other = Server(FOLDER, "late")
     configure(other, "example.org", "other.test")
-    port, other.prefix = listen_with_tls(other), ["faketime", "--exclude-monotonic", "-f", "-2m"]
+    port, other.prefix = listen_with_tls(other), ["faketime", "-m", "--exclude-monotonic", "-f", "-2m"]
     other.start()
     server = start("punctual", f"federation.trusted_ca_file = '{other.data}/tls/ca.pem'\n{other_site(port)}")
     return [server], ["SiteClockDiffers"]

@@ -98,8 +98,8 @@ const SUITES: &[(&str, &str, &str)] = &[
     ("push-drill", "ulimit -n \"$(ulimit -Hn)\" && \"$CARGO_TARGET_DIR/debug/push-drill\"", ""),
     ("hostile-load", "\"$CARGO_TARGET_DIR/debug/hostile-load\" --minutes 5", ""),
     ("hooks-cluster", "tests/clients/hooks/run --cluster", "venv prometheus-alertmanager"),
-    ("federation-drill", "tests/clients/federation/run drill --rounds 10", "root venv ip"),
-    ("federation-absence", "tests/clients/federation/run absence", "root venv ip"),
+    ("federation-drill", "tests/clients/federation/run drill --rounds 10", "root venv ip faketime"),
+    ("federation-absence", "tests/clients/federation/run absence", "root venv ip faketime"),
     ("self-drill-sites", "tests/clients/self-drill/run sites", "root ip"),
     ("monitoring-faults", "tests/clients/monitoring/run --faults", "root promtool prometheus ip"),
     (
