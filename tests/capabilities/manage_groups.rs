@@ -110,6 +110,11 @@ async fn a_room_is_joined_and_left_when_it_is_added_to_a_group_and_removed() {
     let audit = root.get(&format!("{ADMIN}/audit?area=groups")).await.expect_ok();
     let entry = &audit["entries"][0];
     assert_eq!((&entry["action"], &entry["refused"]), (&json!("groups.add_room"), &json!("M_FORBIDDEN")));
+
+    // Auditors cannot list groups, so each entry names its own.
+    for entry in audit["entries"].as_array().unwrap() {
+        assert!(entry["details"]["name"].is_string(), "{entry}");
+    }
 }
 
 #[tokio::test]

@@ -2,8 +2,10 @@
 
 use alphorn_domain::NewRoom;
 use alphorn_model::{
-    Aggregate, ErrorCode, Fact, OwnedRoomId, OwnedUserId, RawJson, Refusal, RoomVersionId, fact::GroupFact,
-    secret, text::fold,
+    Aggregate, ErrorCode, Fact, OwnedRoomId, OwnedUserId, RawJson, Refusal, RoomVersionId,
+    fact::{AuditAction, GroupFact},
+    secret,
+    text::fold,
 };
 use alphorn_store::{Group, Membership, Purge, Reader};
 use serde_json::{Value, json};
@@ -118,7 +120,7 @@ impl Admin {
             return Err(Refusal::invalid_param(message));
         }
         let names = |users: &[OwnedUserId]| users.iter().map(ToString::to_string).collect::<Vec<_>>();
-        let mut action = self.action("groups.members").on_target(group.as_str());
+        let mut action = self.group_action("groups.members", &group).await?;
         for (key, users) in [("added", &add), ("removed", &remove)] {
             if !users.is_empty() {
                 action = action.with(key, names(users));
@@ -160,7 +162,7 @@ impl Admin {
     /// `M_NOT_FOUND` for an unknown group or room, `M_FORBIDDEN`, `M_INVALID_PARAM` if the group has too many rooms, or
     /// that nothing can be written now.
     pub async fn add_group_room(&self, group: String, room: OwnedRoomId) -> Result<(), Refusal> {
-        let action = self.action("groups.add_room").on_target(group.as_str()).with("room", room.as_str());
+        let action = self.group_action("groups.add_room", &group).await?.with("room", room.as_str());
         if let Some(user) = &self.actor.user
             && let Err(refusal) = self.engine.room(&room).check_inviter(user).await
         {
@@ -186,7 +188,7 @@ impl Admin {
     /// # Errors
     /// `M_NOT_FOUND` for an unknown group, or that nothing can be written now.
     pub async fn remove_group_room(&self, group: String, room: OwnedRoomId) -> Result<(), Refusal> {
-        let action = self.action("groups.remove_room").on_target(group.as_str()).with("room", room.as_str());
+        let action = self.group_action("groups.remove_room", &group).await?.with("room", room.as_str());
         self.execute(Aggregate::Server, action, move |reader| {
             find_group(reader, &group)?;
             let has_room = reader.group_rooms(&group)?.iter().any(|other| other == room.as_str());
@@ -194,6 +196,18 @@ impl Admin {
             Ok((Vec::from_iter(has_room.then_some(Fact::Group(removed))), ()))
         })
         .await
+    }
+
+    /// An action on a group, with the group's name: auditors cannot look it up, and it can change later.
+    async fn group_action(&self, name: &str, group: &str) -> Result<AuditAction, Refusal> {
+        let id = group.to_owned();
+        let found = self.engine.read(move |reader| Ok(reader.group(&id)?)).await?;
+
+        let action = self.action(name).on_target(group);
+        Ok(match found {
+            Some(found) => action.with("name", found.name),
+            None => action,
+        })
     }
 
     /// The administrator's room with this name, or a new one.
