@@ -45,7 +45,11 @@ pub fn server(running: bool, data_dir: &std::path::Path) -> Finding {
 
 /// Asks systemd whether the clock is synchronised. Other systems do not say.
 pub fn clock() -> Finding {
-    let asked = Command::new("timedatectl").args(["show", "--property=NTPSynchronized", "--value"]).output();
+    // With the socket, it would report its own exit to systemd in the server's name.
+    let asked = Command::new("timedatectl")
+        .env_remove("NOTIFY_SOCKET")
+        .args(["show", "--property=NTPSynchronized", "--value"])
+        .output();
     match String::from_utf8_lossy(&asked.map(|output| output.stdout).unwrap_or_default()).trim() {
         "yes" => Finding::good("clock", "it is synchronised"),
         "no" => {
