@@ -63,7 +63,7 @@ pub fn start(node: &Node, alerts: &Alerts, calls: Option<Calls>) -> Arc<Conferen
         let Some(measured) = measured.upgrade() else { return };
         metrics::register(registry, &measured.metrics, measured.line_count(), measured.call_count());
     });
-    let check = Check::often(CHECK, "conferences.md#when-something-fails").local();
+    let check = Check::often(CHECK, "reference/conferences.md#when-something-fails").local();
     node.checks.add(check, &service, async |service| service.findings().await);
 
     start_followers(Arc::clone(&service));
