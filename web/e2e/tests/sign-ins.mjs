@@ -1,13 +1,13 @@
 // New sign-ins to an account are announced on its other devices.
 import assert from "node:assert/strict";
-import { signIn } from "../harness.mjs";
-import { look } from "../look.mjs";
+import { signIn, until } from "../harness.mjs";
+import { look, lookAtBothWidths } from "../look.mjs";
 import { accessible } from "./accessibility.mjs";
 
 const ANNOUNCEMENT = '.slot section:has-text("New sign-in to your account")';
 
 export const tests = {
-    "a new sign-in is announced, ended if it was somebody else, and leads to a new password": async ({
+    "a new sign-in is announced, ended if it was somebody else, and leads to a new password and keys": async ({
         server,
         browser,
     }) => {
@@ -17,6 +17,10 @@ export const tests = {
         // The thief uses a program without encryption keys.
         const thief = await server.as(anna);
         await page.waitForSelector(ANNOUNCEMENT);
+        const identityAt = async (ask) =>
+            (await ask("POST", "/keys/query", { device_keys: { [anna.id]: [] } })).master_keys[anna.id]?.keys;
+        await until("she has keys", () => identityAt(thief));
+        const stolen = await identityAt(thief);
         await look(page, "new-sign-in");
         await accessible(page, "a new sign-in");
         await page.click(`${ANNOUNCEMENT} button:has-text("That wasn’t me")`);
@@ -25,15 +29,16 @@ export const tests = {
         await page.waitForSelector('.dlg:has-text("Device signed out")');
         await page.waitForSelector(ANNOUNCEMENT, { state: "detached" });
         await assert.rejects(thief("GET", "/account/whoami"), /M_UNKNOWN_TOKEN/);
-        await look(page, "new-password");
+        await page.getByRole("button", { name: "Renew my keys" }).waitFor();
+        await lookAtBothWidths(page, "new-password");
         await page.keyboard.type("granite kettle under seven moons");
         await page.fill('input[name="new-password-again"]', "granite kettle under seven moons");
         await page.keyboard.press("Enter");
-        await page.waitForSelector('.toast:has-text("Password changed")');
         await page.waitForSelector(".dlg", { state: "detached" });
         await assert.rejects(server.as(anna), /M_FORBIDDEN/);
         // Her own new device is announced as well, until she has answered.
-        await server.as({ ...anna, password: "granite kettle under seven moons" });
+        const own = await server.as({ ...anna, password: "granite kettle under seven moons" });
+        assert.notDeepEqual(await identityAt(own), stolen);
         await page.waitForSelector(ANNOUNCEMENT);
         await page.reload();
         await page.click(`${ANNOUNCEMENT} button:has-text("That was me")`);

@@ -6,12 +6,11 @@ import type { Device } from "../../client/session/devices.ts";
 import { newSignInsOf } from "../../client/keyring/newSignIns.ts";
 import { serverNow } from "../../client/serverTime.ts";
 import { Button } from "../../design/Button.tsx";
-import { Dialog } from "../../design/Dialog.tsx";
 import { Name } from "../../design/Name.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { listTime } from "../../model/time.ts";
 import { useClient } from "../ClientContext.ts";
-import { PasswordForm } from "./PasswordForm.tsx";
+import { SignInEndedDialog } from "./SignInEndedDialog.tsx";
 import { showError } from "../showError.ts";
 import { Trans } from "../Trans.tsx";
 import { useAsyncAction } from "../useAsyncAction.ts";
@@ -67,14 +66,7 @@ export default function NewSignIns() {
                     </span>
                 </section>
             )}
-            {ended && (
-                <Dialog title={t("security.signInEnded")} closeLabel={t("shell.close")} onClose={() => setEnded(null)}>
-                    <p>
-                        <Trans of="security.signInEndedText" device={<Name of={ended.device.name} />} />
-                    </p>
-                    <PasswordForm current={ended.password} onDone={() => setEnded(null)} />
-                </Dialog>
-            )}
+            {ended && <SignInEndedDialog {...ended} onClose={() => setEnded(null)} />}
         </>
     );
 }

@@ -33,7 +33,9 @@ export function PasswordForm({
         if (
             !(await action.run(
                 async () =>
-                    void (await (renews ? renewKeys(client, one) : changePassword(client, one, others, current))),
+                    void (await (renews
+                        ? renewKeys(client, one, current)
+                        : changePassword(client, one, others, current))),
             ))
         )
             return;
