@@ -1,9 +1,16 @@
 import { expect, test } from "vitest";
-import { baseUrlOf, isDomain, isLocalUrl, serverNameOf } from "../src/model/serverName.ts";
+import { baseUrlOf, isDomain, isLocalUrl, isServerName, serverNameOf } from "../src/model/serverName.ts";
 
 test("a pasted URL becomes a server name", () => {
     expect(serverNameOf(" https://Spital.Example/chat?x ")).toBe("spital.example");
     expect(serverNameOf("spital.example")).toBe("spital.example");
+});
+
+test("a server name is a host, with or without a port", () => {
+    for (const name of ["localhost", "a.example:8448", "10.0.0.1", "[::1]"])
+        expect(isServerName(name), name).toBe(true);
+    for (const name of ["", "my server", "zürich.example", "anna@example.org", "a:b"])
+        expect(isServerName(name), name).toBe(false);
 });
 
 test("only domains can be found by other servers", () => {

@@ -10,6 +10,11 @@ export function serverNameOf(typed: string): string {
     return name;
 }
 
+/** Whether Matrix allows this name: a host, with or without a port. */
+export function isServerName(name: string): boolean {
+    return /^([a-z0-9.-]{1,255}|\[[0-9a-f:.]{2,45}\])(:\d{1,5})?$/.test(name);
+}
+
 /** Whether other servers could find a server with this name. */
 export function isDomain(name: string): boolean {
     return /^([a-z0-9]([a-z0-9-]*[a-z0-9])?\.)+[a-z]([a-z0-9-]*[a-z0-9])$/.test(name);

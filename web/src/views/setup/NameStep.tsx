@@ -1,7 +1,7 @@
 /** Asks for the organisation and the server's name, which can never change. */
 import { useState } from "react";
 import { Field } from "../../design/Field.tsx";
-import { isDomain, serverNameOf } from "../../model/serverName.ts";
+import { isDomain, isServerName, serverNameOf } from "../../model/serverName.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { StepFrame } from "./StepFrame.tsx";
 import type { StepProps } from "./stepProps.ts";
@@ -16,12 +16,13 @@ export function NameStep({ suggestions, answers, error, onDone, ...frame }: Step
     const [localOnly, setLocalOnly] = useState(false);
     const [asked, setAsked] = useState(false);
     const name = serverNameOf(typed);
-    const questionable = name !== "" && !isDomain(name);
+    const isValid = isServerName(name);
+    const questionable = isValid && !isDomain(name);
     const next = (): void => {
         setAsked(true);
-        if (name !== "" && (!questionable || localOnly)) onDone({ organisation, serverName: name });
+        if (isValid && (!questionable || localOnly)) onDone({ organisation, serverName: name });
     };
-    const fault = asked && (name === "" ? t("setup.badServerName") : questionable && !localOnly);
+    const fault = asked && (!isValid ? t("setup.badServerName") : questionable && !localOnly);
     return (
         <StepFrame {...frame} title={t("setup.nameTitle")} onNext={next}>
             <Field
