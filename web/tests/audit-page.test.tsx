@@ -19,6 +19,7 @@ const entries = [
     { action: "groups.delete", target: "B2", details: { name: "Nights" } },
     { action: "groups.rename", target: "B2", details: { name: "Taken" }, refused: "M_INVALID_PARAM" },
     { action: "directory.link_group", target: "B2", details: { name: "Late shift" } },
+    { action: "groups.add_room", target: "C3", details: { name: "Porters" }, refused: "M_FORBIDDEN" },
     { action: "hooks.create", target: "A1", details: { name: "Lab" } },
 ].map((one, entry) => ({ entry, at_ms: 0, node: 1, details: {}, ...one }));
 
@@ -34,5 +35,5 @@ test.each([
     const { page } = await render(<AuditPage />, { session: { userId: "@anna:test" } });
 
     const targets = [...page.querySelectorAll(".target")].map((one) => one.textContent);
-    expect(targets).toEqual([first, "Nights", "Nights", "Late shift", "A1"]);
+    expect(targets).toEqual([first, "Nights", "Nights", "Late shift", "Porters", "A1"]);
 });

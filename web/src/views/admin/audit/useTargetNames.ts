@@ -18,8 +18,9 @@ async function fetchGroupNames(admin: AdminApi): Promise<Map<string, string>> {
     return names;
 }
 
-function recordedName({ details, refused }: AuditEntry): string | undefined {
-    return !refused && typeof details.name === "string" ? details.name : undefined;
+function recordedName({ action, details, refused }: AuditEntry): string | undefined {
+    const isRefusedName = refused && action === "groups.rename";
+    return !isRefusedName && typeof details.name === "string" ? details.name : undefined;
 }
 
 /** A group gets the name in the entry, else in the list of groups (for administrators), else in another entry. */
