@@ -15,6 +15,7 @@ pub const PLANNER_OR_ADMIN: &str = "the alert role planner, or an administrator"
 pub const TEMPLATE_SENDER: &str = "the alert role sender for this template and its severity";
 pub const FREE_SENDER: &str = "the alert role sender for this severity and all templates";
 pub const AUTHOR: &str = "the alert role planner, or sender for this severity and all templates";
+pub const ALERT_READER: &str = "the alert role sender, officer or auditor";
 pub const ALERT_MANAGER: &str = "the alert role officer, or the sender of this alert";
 pub const PUBLISHER: &str = "the alert role planner or officer, or an administrator";
 pub const SETUP_READER: &str = "the alert role planner, officer or auditor, or an administrator";

@@ -76,7 +76,7 @@ async fn list(Request { session, query, .. }: Request<(), ListQuery>) -> Result<
         let alerts = if access.can_see_all_alerts() {
             reader.alerts(!query.closed, before, ALERTS_PER_PAGE)?
         } else {
-            require(access.roles.sender.is_some(), needs::SENDER)?;
+            require(access.roles.sender.is_some(), needs::ALERT_READER)?;
             reader.alerts_from(&access.user, !query.closed, before, ALERTS_PER_PAGE)?
         };
         let next = alerts.get(ALERTS_PER_PAGE - 1).map(|last| last.position.0);
