@@ -222,6 +222,7 @@ fn plan(config: &Config, output: Output, options: &PlanOptions) -> anyhow::Resul
     let previous = current.filter(|current| *current != target);
     let own_key = config.data_dir.join(own_rehearsal::KEY_FILE);
     let warning = own_key.exists().then(|| own_key_warning(&own_key, &target, !files.is_empty())).flatten();
+    result["warning"] = serde_json::to_value(&warning)?;
     output.print(&result, |_| {
         describe_change(&status, &target, previous.as_deref(), &files) + &warning.unwrap_or_default()
     })
