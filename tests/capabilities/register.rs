@@ -116,7 +116,7 @@ fn admin_registration(nonce: &Value, name: &str, admin: bool, secret: &str) -> V
     let mut mac = Hmac::<Sha1>::new_from_slice(secret.as_bytes()).expect("a key of any length is valid");
     let role = if admin { "admin" } else { "notadmin" };
     mac.update([nonce, name, PASSWORD, role].join("\0").as_bytes());
-    let mac: String = mac.finalize().into_bytes().iter().map(|byte| format!("{byte:02x}")).collect();
+    let mac = hex::encode(mac.finalize().into_bytes());
     json!({"nonce": nonce, "username": name, "password": PASSWORD, "admin": admin, "mac": mac})
 }
 

@@ -39,10 +39,6 @@ fn hmac(key: &[u8], message: &str) -> Vec<u8> {
     Hmac::<sha2::Sha256>::new_from_slice(key).unwrap().chain_update(message).finalize().into_bytes().to_vec()
 }
 
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
 async fn encrypt(user: &User, room: &str) {
     user.send_state(room, "m.room.encryption", "", json!({ "algorithm": "m.megolm.v1.aes-sha2" })).await;
 }

@@ -125,12 +125,8 @@ fn write_checksums(folder: &Path) -> Result<()> {
     let mut sums = String::new();
     for name in names {
         let content = fs::read(folder.join(&name))?;
-        writeln!(sums, "{}  {}", hex(&Sha256::digest(&content)), name.display())?;
+        writeln!(sums, "{}  {}", hex::encode(Sha256::digest(&content)), name.display())?;
         println!("{:8.1} MB  {}", content.len() as f64 / 1e6, name.display());
     }
     Ok(fs::write(folder.join(SUMS), sums)?)
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }

@@ -50,7 +50,7 @@ fn decrypt(key: &PkDecryption, sealed: &str) -> Vec<u8> {
 /// Decrypts with the key of one message, and a program that knows nothing of Megolm.
 fn decrypt_message(key: &Value, ciphertext: &Value) -> Value {
     let bytes = |value: &Value| base64_decode(value.as_str().unwrap()).unwrap();
-    let hex = |value: &Value| bytes(value).iter().map(|byte| format!("{byte:02x}")).collect::<String>();
+    let hex = |value: &Value| hex::encode(bytes(value));
     let mut command = Command::new("openssl");
     command.args(["enc", "-d", "-aes-256-cbc", "-K", &hex(&key["aes_key"]), "-iv", &hex(&key["aes_iv"])]);
     let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();

@@ -33,10 +33,6 @@ pub(super) struct Records {
     session_key: Vec<u8>,
 }
 
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
 pub(super) fn text(body: &str) -> Value {
     json!({ "msgtype": "m.text", "body": body })
 }
@@ -59,7 +55,9 @@ pub(super) async fn encrypted_file(bank: &Bank, sender: &Sender, file: &[u8]) ->
     let (key, iv) = (rand::random::<[u8; 32]>(), (u128::from(rand::random::<u64>()) << 64).to_be_bytes());
     std::fs::write(bank.file("upload"), file).unwrap();
     let mut openssl = Command::new("openssl");
-    openssl.args(["enc", "-aes-256-ctr", "-K", &hex(&key), "-iv", &hex(&iv), "-in"]).arg(bank.file("upload"));
+    openssl
+        .args(["enc", "-aes-256-ctr", "-K", &hex::encode(key), "-iv", &hex::encode(iv), "-in"])
+        .arg(bank.file("upload"));
     let upload = openssl.output().unwrap().stdout;
     let hash = STANDARD_NO_PAD.encode(Sha256::digest(&upload));
     let file = json!({
@@ -179,7 +177,7 @@ fn check_views(bank: &Bank, records: &Records) {
         "{html}"
     );
     assert!(mail.contains("\n> Bcc: spy") && !mails["headers"].to_string().contains("Bcc"), "{mails}");
-    assert_eq!(mails["files"], json!(records.files.each_ref().map(|file| hex(&Sha256::digest(file)))));
+    assert_eq!(mails["files"], json!(records.files.each_ref().map(|file| hex::encode(Sha256::digest(file)))));
 }
 
 /// Searches the case for texts outside its scope, and for the key of the session that opens them.
@@ -193,7 +191,7 @@ fn check_scope(bank: &Bank, records: &Records, bundle: &[Value]) {
     for secret in secrets {
         let encoded =
             (0..3).map(|start| STANDARD_NO_PAD.encode(&secret[start..][..(secret.len() - start) / 3 * 3]));
-        for form in encoded.chain([hex(secret)]).map(String::into_bytes).chain([secret.to_vec()]) {
+        for form in encoded.chain([hex::encode(secret)]).map(String::into_bytes).chain([secret.to_vec()]) {
             assert!(!contains(&all, &form), "the case contains {}", String::from_utf8_lossy(&form));
         }
     }

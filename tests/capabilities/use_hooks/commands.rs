@@ -3,7 +3,7 @@
 use alphorn_tests::{Server, User, alerts::until};
 use serde_json::{Value, json};
 
-use super::{API, LOOPBACK, Receiver, encrypt, hex, hmac, hook_path, path_of, post, room_api, texts};
+use super::{API, LOOPBACK, Receiver, encrypt, hmac, hook_path, path_of, post, room_api, texts};
 use crate::admin_api::administrator;
 
 fn input(name: &str, url: &str) -> Value {
@@ -27,7 +27,7 @@ async fn call(
         receiver.respond(200, response)
     );
     let signed = format!("v0:{}:{form}", headers["x-slack-request-timestamp"].to_str().unwrap());
-    assert_eq!(headers["x-slack-signature"], format!("v0={}", hex(&hmac(secret.as_bytes(), &signed))));
+    assert_eq!(headers["x-slack-signature"], format!("v0={}", hex::encode(hmac(secret.as_bytes(), &signed))));
     assert_eq!(
         ["command", "text", "user_name"].map(|name| field(&form, name)),
         ["%2Fbeds", "ward+4", "anna"]

@@ -3,7 +3,7 @@
 use alphorn_tests::{Server, User, segment, user::room_path};
 use serde_json::{Value, json};
 
-use super::{API, encrypt, hex, hmac, hook_path, messages, path_of, post, room_api, status, texts};
+use super::{API, encrypt, hmac, hook_path, messages, path_of, post, room_api, status, texts};
 use crate::admin_api::{ADMIN, administrator};
 
 fn input(room: &str, mut settings: Value) -> Value {
@@ -81,7 +81,7 @@ async fn forged_replayed_and_revoked_requests_post_nothing() {
     let (created, path) = create(&anna, &room, json!({ "signed": true })).await;
     let secret = created["signing_secret"].as_str().unwrap();
     let body = r#"{"action":"opened","sender":{"login":"ben"},"issue":{"number":7,"title":"Lift"}}"#;
-    let signature = format!("sha256={}", hex(&hmac(secret.as_bytes(), body)));
+    let signature = format!("sha256={}", hex::encode(hmac(secret.as_bytes(), body)));
     let github =
         |id| [("x-github-event", "issues"), ("x-github-delivery", id), ("x-hub-signature-256", &*signature)];
     post(client, &path, &[], r#"{"text":"Unsigned"}"#).await.expect_status(403);

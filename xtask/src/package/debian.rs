@@ -108,10 +108,7 @@ fn libc_version(program: &[u8]) -> Option<String> {
 fn checksums(installed: &Tree) -> String {
     let mut text = String::new();
     for (path, content) in installed.files().filter(|(path, _)| *path != CONFIGURATION) {
-        for byte in Md5::digest(content) {
-            let _ = write!(text, "{byte:02x}");
-        }
-        let _ = writeln!(text, "  {path}");
+        let _ = writeln!(text, "{}  {path}", hex::encode(Md5::digest(content)));
     }
     text
 }

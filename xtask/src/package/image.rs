@@ -12,7 +12,7 @@ use sha2::{Digest as _, Sha256};
 use super::contents::Contents;
 use super::release::Release;
 use super::tree::{Tree, gzip};
-use super::{Architecture, File, hex};
+use super::{Architecture, File};
 
 /// User and group id of the server: the one that images without a shell commonly use.
 const USER: u32 = 65_532;
@@ -125,7 +125,7 @@ fn add_blob(archive: &mut Tree, media_type: &str, content: Vec<u8>) -> Blob {
 }
 
 fn digest(content: &[u8]) -> String {
-    format!("sha256:{}", hex(&Sha256::digest(content)))
+    format!("sha256:{}", hex::encode(Sha256::digest(content)))
 }
 
 /// The certificate authorities that Mozilla trusts, for requests to push gateways.

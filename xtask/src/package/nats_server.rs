@@ -9,7 +9,6 @@ use anyhow::{Context as _, Result, ensure};
 use sha2::{Digest as _, Sha256};
 
 use super::components::{Component, debian, licence_files};
-use super::hex;
 
 /// SHA-256 of the executable in `nats-server_2.15.1-1_amd64.deb`.
 const CHECKSUM_X86_64: &str = "25379e8f6ff59d0f9b96f06b3572da8c513dfe97fe54f693bb03aa802b87480c";
@@ -50,7 +49,7 @@ impl NatsServer {
         let folder = obtain_tested(&mut |line| println!("package: {line}"))?;
         let path = folder.join("usr/sbin/nats-server");
         let program = fs::read(&path).context("cannot read the NATS server")?;
-        let found = hex(&Sha256::digest(&program));
+        let found = hex::encode(Sha256::digest(&program));
         ensure!(
             std::env::consts::ARCH != "x86_64" || found == CHECKSUM_X86_64,
             "the NATS server in {} has the checksum {found} instead of {CHECKSUM_X86_64}",
@@ -72,7 +71,7 @@ impl NatsServer {
             name: "nats-server".to_owned(),
             version: VERSION_TESTED.to_string(),
             licence: Some("Apache-2.0".to_owned()),
-            checksum: Some(("SHA-256", hex(&Sha256::digest(&self.program)))),
+            checksum: Some(("SHA-256", hex::encode(Sha256::digest(&self.program)))),
             dependencies: parts.iter().map(|part| part.url.clone()).collect(),
             texts: licence_files(&self.documents)?,
             ..Component::default()

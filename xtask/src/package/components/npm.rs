@@ -10,7 +10,6 @@ use serde::Deserialize;
 use super::{Component, licence_files};
 use crate::checkout::Checkout;
 use crate::dependencies::allowed_licences;
-use crate::package::hex;
 
 /// Allowed in addition to the licences of `deny.toml`. Its conditions concern only the fonts themselves.
 const FONT_LICENCE: &str = "OFL-1.1";
@@ -134,7 +133,7 @@ fn npm_url(packages: &NpmPackages, path: &str) -> String {
 fn npm_checksum(integrity: &str) -> Result<(&'static str, String)> {
     let encoded =
         integrity.strip_prefix("sha512-").with_context(|| format!("unknown checksum {integrity}"))?;
-    Ok(("SHA-512", hex(&STANDARD.decode(encoded)?)))
+    Ok(("SHA-512", hex::encode(STANDARD.decode(encoded)?)))
 }
 
 #[cfg(test)]
