@@ -126,8 +126,9 @@ class House:
             with closing(http.client.HTTPConnection(self.host, self.port, timeout=120)) as connection:
                 connection.request(method, path, None if body is None else json.dumps(body), headers)
                 response = connection.getresponse()
-                is_away = response.status == 503 or (method, response.status) == ("GET", 429)
-                return None if is_away else (response.status, response.read())
+                content = response.read()
+                is_busy = (method, response.status) == ("GET", 429) and b"took too long" in content
+                return None if response.status == 503 or is_busy else (response.status, content)
         except (OSError, http.client.HTTPException):
             return None
 
