@@ -117,7 +117,7 @@ def untrimmed(folder):
     """After nine days, the cluster still has neither a second node nor a backup."""
     offset = folder / "offset"
     offset.write_text("+0")
-    clock = f"faketime --exclude-monotonic -f +0 env -u FAKETIME FAKETIME_NO_CACHE=1 FAKETIME_TIMESTAMP_FILE={offset}"
+    clock = f"faketime -m --exclude-monotonic -f +0 env -u FAKETIME FAKETIME_NO_CACHE=1 FAKETIME_TIMESTAMP_FILE={offset}"
     site = Site(folder, "untrimmed", prefix=clock.split())
     offset.write_text("+9d")
     return [site.node], ["LogNotTrimmed"]
