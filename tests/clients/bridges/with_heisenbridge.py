@@ -111,14 +111,15 @@ async def exchange(anna, room, irc_port, sender):
         writer.write(f"PRIVMSG #ward :{other}\r\n".encode())
         await anna.send(room, one)
 
-    async def is_complete():
-        return to_irc[-1] in (text for _, text in received) and to_matrix[-1] in await lines_in(anna, room)
+    async def has_progressed():
+        await asyncio.sleep(2)
+        now = len(received), len(set(to_matrix) & set(await lines_in(anna, room)))
+        return now != counts and now
 
-    try:
-        await until("the last lines have arrived", is_complete)
-    finally:
-        count = len(set(to_matrix) & set(await lines_in(anna, room)))
-        print(f"# {len(received)} lines have reached IRC, and {count} the room; the kill was due at line {kill_at}")
+    # heisenbridge sends one message at a time. On a busy machine, hundreds of lines are still in its queue.
+    counts = 0, 0
+    while min(counts) < LINES:
+        counts = await until(f"IRC and the room have more than {counts} lines (kill at {kill_at})", has_progressed)
     await asyncio.sleep(2)
     receiving.cancel()
     assert [text for _, text in received] == to_irc, "lines to IRC were lost, repeated or reordered"
