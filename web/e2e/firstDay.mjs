@@ -23,8 +23,8 @@ async function alert(a, b) {
     await b.getByRole("button", { name: "Received" }).first().click();
 }
 
-// As if the devices trusted the server's own authority.
-const browser = await Browser.start({ flags: ["--ignore-certificate-errors"] });
+// As if the devices trusted the server's own authority. The call must not take all processor time from the server.
+const browser = await Browser.start({ flags: ["--ignore-certificate-errors"], overloads: true });
 const devices = [ANNA, BEAT].map((media) => withMedia(media, { checked: true }));
 const visit = (server, options) => browser.visit(server, { ...options, ...devices.shift() });
 try {
