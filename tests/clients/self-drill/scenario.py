@@ -273,6 +273,8 @@ def stop(site):
     seconds = time.monotonic() - start
     assert seconds < 110 and site.result(drill)["outcome"] == "stopped"
     passed(f"an upgrade waits for the drill; a sender ends a fault of 120 s after {seconds:.0f} s: {site.published()}")
+    # Otherwise the abandoned restart raises an alert, which prevents the next drill.
+    target.run("alphorn upgrade restart")
     site.plan(PLAN)
 
 
