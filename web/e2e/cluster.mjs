@@ -18,6 +18,7 @@ import { extname, join, normalize } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { until } from "./harness.mjs";
+import { proofFor } from "./secrets.mjs";
 
 const root = fileURLToPath(new URL("../", import.meta.url));
 const built = join(root, "dist");
@@ -100,7 +101,7 @@ export class Cluster {
         const { user_id: id, access_token: token } = await this.nodes[0].api("POST", "/register", null, {
             auth: { type: "m.login.dummy" },
             username: name,
-            password,
+            password: await proofFor(this.nodes[0].direct, password),
         });
         for (const node of this.nodes)
             await until("the node knows the account", () => node.api("GET", "/account/whoami", token));

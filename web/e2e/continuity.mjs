@@ -38,7 +38,8 @@ async function openRoom(cluster, browser, { encrypted = true, second = true, at 
               [bruno, cluster.node(1)],
           ]
         : [[anna, at]]) {
-        const page = await browser.visit(from, { height: TALL });
+        // Without a graphics card, the spinners of waiting messages would take the time that sending needs.
+        const page = await browser.visit(from, { height: TALL, reducedMotion: "reduce" });
         await signIn(page, person);
         await page.click(`.rrow:has-text("Ward")`);
         await page.waitForSelector(".cmp textarea");
@@ -619,7 +620,7 @@ async function run(all, cluster) {
 }
 
 async function scene(name, test, cluster) {
-    const browser = await Browser.start();
+    const browser = await Browser.start({ shell: true, overloads: true });
     try {
         const result = await test({ cluster, browser });
         const refused = browser.faults.filter((fault) => /Content Security Policy/.test(fault));
