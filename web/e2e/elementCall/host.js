@@ -188,23 +188,28 @@ function embed(client) {
         event.preventDefault();
         api.transport.reply(event.detail, { success: true });
     });
-    feed(client, api);
+    // After this request the widget no longer listens, and would take an unanswered request for a lost connection.
+    api.on("action:io.element.close", () => frame.remove());
+    feed(client, api, frame);
     frame.src = url;
 }
 
 /** Passes on what the client receives. */
-function feed(client, api) {
-    const pass = (event) => void api.feedEvent(event.getEffectiveEvent());
+function feed(client, api, frame) {
+    const unlessClosed = (error) => {
+        if (frame.isConnected) throw error;
+    };
+    const pass = (event) => api.feedEvent(event.getEffectiveEvent()).catch(unlessClosed);
     client.on(sdk.ClientEvent.Event, (event) => {
         if (event.getRoomId() !== roomId || event.isBeingDecrypted() || event.getType() === "m.room.encrypted") return;
         pass(event);
     });
     client.on(sdk.MatrixEventEvent.Decrypted, (event) => event.getRoomId() === roomId && pass(event));
     client.on(sdk.RoomStateEvent.Events, (event) => {
-        if (event.getRoomId() === roomId) void api.feedStateUpdate(event.getEffectiveEvent());
+        if (event.getRoomId() === roomId) api.feedStateUpdate(event.getEffectiveEvent()).catch(unlessClosed);
     });
     client.on(sdk.ClientEvent.ReceivedToDeviceMessage, ({ message, encryptionInfo }) => {
-        void api.feedToDevice(message, encryptionInfo !== null);
+        api.feedToDevice(message, encryptionInfo !== null).catch(unlessClosed);
     });
 }
 
