@@ -122,12 +122,12 @@ export const tests = {
         await a.click('.main > header button[aria-label="Pinned messages"]');
         await a.waitForSelector('.pane .pinned-row:has-text("Door code")');
         await look(a, "pinned");
-        for (let count = 0; count < 90; count++)
-            await a
-                .evaluate(() => undefined)
-                .then(() =>
-                    a.fill(".cmp textarea", `line ${count}\n\n\n\n`).then(() => a.press(".cmp textarea", "Enter")),
-                );
+        for (let count = 0; count < 90; count++) {
+            await a.fill(".cmp textarea", `line ${count}\n\n\n\n`);
+            await a.press(".cmp textarea", "Enter");
+            // On a busy machine, all of them together take longer than one wait.
+            if (count % 10 === 0) await b.waitForSelector(`.msg:has-text("line ${count}")`);
+        }
         await a.waitForSelector('.msg.own:has-text("line 89")');
         await until(
             "it has scrolled away",
