@@ -144,7 +144,9 @@ async function checkNobodyLeft(cluster, { token }) {
     const get = (path) => cluster.node(0).api("GET", path, token);
     const [room] = (await get("/joined_rooms")).joined_rooms;
     const { chunk } = await get(`/rooms/${encodeURIComponent(room)}/messages?dir=b&limit=100`);
-    assert.equal(chunk.filter(({ type }) => type.endsWith(".call.member")).length, PITCHES.length);
+    const memberships = chunk.filter(({ type }) => type.endsWith(".call.member"));
+    const history = JSON.stringify(memberships.map((one) => [one.origin_server_ts, one.sender, one.content]));
+    assert.equal(memberships.length, PITCHES.length, history);
 }
 
 async function lowerPriority(browser) {
