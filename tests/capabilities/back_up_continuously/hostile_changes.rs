@@ -1,11 +1,13 @@
 //! Somebody with access to the server deletes backups, changes their plan, or erases people.
 
+use std::time::Duration;
+
 use alphorn_tests::Server;
 use alphorn_tests::alerts::{until, wait_for_chat};
 use serde_json::json;
 
 use super::damaged_database::doctor;
-use super::{error_of, now, result_of, run, start_backups, texts};
+use super::{API, error_of, files_below, now, result_of, run, start_backups, texts};
 use crate::admin_api::{ADMIN, administrator};
 
 #[tokio::test]
@@ -21,7 +23,8 @@ async fn an_emptied_target_is_noticed_and_filled_again() {
         std::fs::remove_dir_all(folder.path().join("target").join(part)).unwrap();
     }
     let title = "Parts of the backup have disappeared";
-    assert!(doctor(&server).await.contains(title));
+    let findings = doctor(&server).await;
+    assert!(findings.contains(title), "{findings}");
     wait_for_chat(&root, title).await;
 
     let restore = format!("restore --key {path}/recovery.key");
@@ -32,6 +35,44 @@ async fn an_emptied_target_is_noticed_and_filled_again() {
     .await;
     result_of(&server, &format!("backup rehearse --key {path}/rehearsal.key")).await;
     until("the alarm ends", async || !doctor(&server).await.contains(title)).await;
+}
+
+#[tokio::test]
+async fn a_loss_that_the_daily_pruning_meets_first_raises_the_alarm_too() {
+    const INTERVAL_SECONDS: u64 = 3;
+
+    let server = Server::start().await;
+    let root = administrator(&server).await;
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().to_str().unwrap();
+    std::fs::create_dir(folder.path().join("target")).unwrap();
+    let plan = format!("backup plan --to {path}/target --keys {path} --interval-seconds {INTERVAL_SECONDS}");
+    result_of(&server, &plan).await;
+    // Unlike the commands, this does not look at the target.
+    let status = async || root.get(&format!("{API}/status")).await.expect_ok();
+    until("the backup is complete", async || status().await["complete"] == true).await;
+
+    // The first pruning follows a complete backup within one interval.
+    std::fs::remove_dir_all(folder.path().join("target/snapshots")).unwrap();
+    tokio::time::sleep(Duration::from_secs(INTERVAL_SECONDS + 1)).await;
+
+    let findings = doctor(&server).await;
+    assert!(findings.contains("Parts of the backup have disappeared"), "{findings}");
+}
+
+#[tokio::test]
+async fn the_loss_of_older_backups_raises_the_alarm() {
+    let server = Server::start().await;
+    let (folder, _) = start_backups(&server).await;
+    let older = files_below(&folder.path().join("target/snapshots"));
+    result_of(&server, "backup plan --new-chain").await;
+    assert_eq!(result_of(&server, "backup status --wait").await["alarms"], json!([]));
+
+    for manifest in older {
+        std::fs::remove_file(manifest).unwrap();
+    }
+
+    assert_eq!(result_of(&server, "backup status --wait").await["alarms"], json!(["objects_missing"]));
 }
 
 #[tokio::test]

@@ -5,8 +5,9 @@
 
 use std::time::Duration;
 
+use alphorn_config::time::format_time;
 use alphorn_model::fact::{Actor, AdministrationFact, AuditAction};
-use alphorn_model::{Aggregate, Fact, secret};
+use alphorn_model::{Aggregate, Fact, TimestampMs, secret};
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -14,7 +15,7 @@ use crate::{
     error::{BackupError, Result},
     history::{self, OBJECTS_MISSING},
     keys::public_key,
-    names::{SEGMENTS, SegmentName, SnapshotName, file_part},
+    names::{SEGMENTS, SNAPSHOTS, SegmentName, SnapshotName, file_part},
     state::State,
     time::DAY_MS,
 };
@@ -28,7 +29,7 @@ const FILES: usize = 20;
 pub(crate) enum Depth {
     /// The latest snapshot and the last segment.
     Quick,
-    /// Also all parts of that snapshot, all segments since, and some files.
+    /// Also all parts of that snapshot, all segments since, some files, and the earliest snapshot.
     Thorough,
 }
 
@@ -43,11 +44,11 @@ impl Depth {
 }
 
 impl Backups {
-    /// Records it if the target has lost something. Fails if it cannot be reached.
-    pub(crate) async fn inspect(&self, depth: Depth) -> Result<()> {
-        let Some(plan) = self.plan_unless_paused().await? else { return Ok(()) };
+    /// Records it and returns true if the target has lost something. Fails if it cannot be reached.
+    pub(crate) async fn inspect(&self, depth: Depth) -> Result<bool> {
+        let Some(plan) = self.plan_unless_paused().await? else { return Ok(false) };
         if alphorn_egress::check_unmuted().is_err() {
-            return Ok(());
+            return Ok(false);
         }
 
         let secrets = plan.secrets(&self.engine)?;
@@ -57,10 +58,14 @@ impl Backups {
         let key_id = public_key(&secrets.signing_key()).short();
 
         let search = async {
-            let missing = match state.snapshot() {
+            let mut missing = match state.snapshot() {
                 Some(snapshot) => self.find_missing(&target, &state, &snapshot, &key_id, depth).await?,
                 None => None,
             };
+            if missing.is_none() && depth == Depth::Thorough {
+                let is_kept = |at_ms: &TimestampMs| plan.expiry_of(*at_ms) > self.engine.now_ms();
+                missing = find_lost_snapshot(&target, state.earliest_at_ms.filter(is_kept)).await?;
+            }
             // A share that is not mounted lacks everything.
             target.check(self.engine.server_name().as_str()).await?;
             Ok(missing)
@@ -69,7 +74,7 @@ impl Backups {
         let Some(missing) =
             tokio::time::timeout(depth.timeout(), Box::pin(search)).await.unwrap_or_else(silent)?
         else {
-            return Ok(());
+            return Ok(false);
         };
 
         let chain = state.chain;
@@ -84,7 +89,7 @@ impl Backups {
             tracing::error!(missing, "the target has lost a part of the backup: beginning a new one");
         }
 
-        Ok(())
+        Ok(true)
     }
 
     /// Describes the first thing that a restore of the latest state would lack.
@@ -133,6 +138,15 @@ impl Backups {
             rows.await?.into_iter().filter(|row| row.created_at.saturating_add(DAY_MS) < snapshot.at_ms);
         Ok(old.filter_map(|row| Some(file_part(&row.object?, key_id, 0))).collect())
     }
+}
+
+/// Describes the snapshot of this time, if the target lacks it.
+async fn find_lost_snapshot(target: &Target, at_ms: Option<TimestampMs>) -> Result<Option<String>> {
+    let Some(at_ms) = at_ms else { return Ok(None) };
+    let names = target.list(SNAPSHOTS).await?;
+    let exists = names.iter().filter_map(|name| SnapshotName::parse(name)).any(|one| one.at_ms == at_ms);
+
+    Ok((!exists).then(|| format!("the snapshot of {}", format_time(at_ms))))
 }
 
 /// Finds records between a snapshot and the last segment that no segment has.

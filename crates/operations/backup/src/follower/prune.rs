@@ -9,6 +9,7 @@ use super::{Follower, Next};
 use crate::{
     error::{BackupError, Result, blocking},
     history,
+    inspection::Depth,
     names::{
         FILES, PARTS, PROBES, REMOVED, SEGMENTS, SNAPSHOTS, SegmentName, SnapshotName, file_path, parse_file,
         time_of,
@@ -66,11 +67,14 @@ impl Follower {
         }
         self.check_clock().await?;
         self.target.check(self.engine().server_name().as_str()).await?;
+        // What follows would remove the traces of a loss, so the alarm has to come first.
+        if self.backups.inspect(Depth::Thorough).await? {
+            return Ok(Next::Later);
+        }
         let names = self.target.list(SNAPSHOTS).await?;
         let mut remaining: Vec<_> = names.iter().filter_map(|name| SnapshotName::parse(name)).collect();
         remaining.sort_unstable();
         if !remaining.iter().any(|snapshot| Some(snapshot.at_ms) == state.snapshot_at_ms) {
-            self.state.lock().snapshot_at_ms = None;
             return Err(BackupError::Missing("its snapshot".to_owned()));
         }
         // After a failure, the rest is repeated without deleting the next snapshots.

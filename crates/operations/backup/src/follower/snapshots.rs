@@ -59,6 +59,8 @@ impl Follower {
         }
         self.check_clock().await?;
         self.target.check(self.engine().server_name().as_str()).await?;
+        // The new snapshot would hide the loss of the previous one.
+        self.inspect().await?;
         let (file, end) = self.copy_database(state.log).await?;
         let name = SnapshotName { at_ms: self.now(), chain: state.chain, records: end.seq };
         self.state.lock().copied_at_ms = Some(name.at_ms);
