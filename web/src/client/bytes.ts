@@ -21,6 +21,10 @@ export function encode(text: string): Bytes {
     return Uint8Array.from(new TextEncoder().encode(text));
 }
 
+export function toHex(bytes: Uint8Array): string {
+    return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+}
+
 export function toBase64(bytes: ArrayBuffer | Uint8Array): string {
     return btoa(String.fromCharCode(...new Uint8Array(bytes)));
 }

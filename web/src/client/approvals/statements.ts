@@ -1,4 +1,5 @@
 /** What people sign for approvals. docs/reference/approval-proofs.md defines the format. */
+import { toHex } from "../bytes.ts";
 import type { components } from "./api.gen.ts";
 
 export type Schemas = components["schemas"];
@@ -73,7 +74,6 @@ export interface Decision {
 }
 
 const utf8 = (text: string) => new TextEncoder().encode(text);
-const hex = (bytes: Uint8Array): string => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 const toBase64Url = (bytes: Uint8Array): string =>
     urlSafe(btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join("")));
 const fromBase64Url = (text: string) =>
@@ -82,13 +82,13 @@ const fromBase64Url = (text: string) =>
 export const urlSafe = (base64: string): string => base64.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
 export const encode = (value: unknown): string => toBase64Url(utf8(JSON.stringify(value)));
 export const decode = <T>(encoded: string): T => JSON.parse(new TextDecoder().decode(fromBase64Url(encoded)));
-export const randomHex = (bytes: number): string => hex(crypto.getRandomValues(new Uint8Array(bytes)));
+export const randomHex = (bytes: number): string => toHex(crypto.getRandomValues(new Uint8Array(bytes)));
 export const signersOf = (jws: Jws): string[] =>
     jws.signatures.map((one) => decode<{ kid: string }>(one.protected).kid);
 export const approversOf = (policy: Policy): string[] => policy.groups.flatMap((group) => group.members);
 
 export async function sha256(text: string): Promise<string> {
-    return hex(new Uint8Array(await crypto.subtle.digest("SHA-256", utf8(text))));
+    return toHex(new Uint8Array(await crypto.subtle.digest("SHA-256", utf8(text))));
 }
 
 const INVISIBLE = /(?!\n)[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/gu;

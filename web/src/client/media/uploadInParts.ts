@@ -1,5 +1,6 @@
 /** Uploads a large file in parts. The server says which ones it lacks, so any page can continue on any node. */
 import type { UploadResponse } from "../../continuity/upload.ts";
+import { toHex } from "../bytes.ts";
 
 const PART_BYTES = 1 << 20;
 const PARTS_MAX = 400;
@@ -9,7 +10,7 @@ export type Post = (path: string, body: Blob, progress?: (done: number) => void)
 
 async function hashOf(part: Blob): Promise<string> {
     const hash = new Uint8Array(await crypto.subtle.digest("SHA-256", await part.arrayBuffer()));
-    return [...hash].map((byte) => byte.toString(16).padStart(2, "0")).join("");
+    return toHex(hash);
 }
 
 /** Null if the file has to go in one piece: it is small, the node is older, or it takes no further parts. */

@@ -2,7 +2,7 @@
  * Derives two unrelated secrets from a password: one signs in, and one opens the lock (docs/decisions/0131). The cost is
  * fixed here, so the server cannot lower it. Does not load the SDK.
  */
-import { encode, randomBytes, toBase64 } from "../bytes.ts";
+import { encode, randomBytes, toBase64, toHex } from "../bytes.ts";
 
 export const STRETCH_ITERATIONS = 600_000;
 
@@ -39,7 +39,7 @@ export async function deriveSecret(digest: string, salt: string, purpose: "sign-
 }
 
 export function newSalt(): string {
-    return Array.from(randomBytes(16), (byte) => byte.toString(16).padStart(2, "0")).join("");
+    return toHex(randomBytes(16));
 }
 
 /** What is sent in the place of a password. */

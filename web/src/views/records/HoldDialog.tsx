@@ -1,6 +1,7 @@
 /** Places a legal hold. */
 import { X } from "lucide-react";
 import { useState } from "react";
+import { randomBytes, toHex } from "../../client/bytes.ts";
 import { IconButton } from "../../design/Button.tsx";
 import { Field } from "../../design/Field.tsx";
 import { Name } from "../../design/Name.tsx";
@@ -46,7 +47,7 @@ export function Subjects({ people, rooms, onRemove }: SubjectProps) {
 
 /** Administrators see the id in the audit log, so it says nothing about the case. */
 function randomId(): string {
-    return Array.from(crypto.getRandomValues(new Uint8Array(8)), (byte) => byte.toString(16).padStart(2, "0")).join("");
+    return toHex(randomBytes(8));
 }
 
 export function HoldDialog({ onClose }: { onClose: () => void }) {
