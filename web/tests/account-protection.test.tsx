@@ -8,6 +8,7 @@ import { fetchSignInOptions } from "../src/client/session/signInOptions.ts";
 import { language } from "../src/i18n/i18n.ts";
 import { Store } from "../src/model/store.ts";
 import NewSignIns from "../src/views/security/NewSignIns.tsx";
+import { SignInEndedDialog } from "../src/views/security/SignInEndedDialog.tsx";
 import { PasswordSection } from "../src/views/settings/PasswordSection.tsx";
 import { render } from "./render.tsx";
 
@@ -39,6 +40,27 @@ test("keys can be replaced after phishing, on a verified device of one's own", a
     expect(await offersRenewal({ has_password: false })).toBe(false);
     expect(await offersRenewal({ ...phished, directory_unlocks: false })).toBe(false);
     expect(await offersRenewal({ keys_exposed: true, directory_unlocks: true })).toBe(true);
+});
+
+async function afterRejectedSignIn(options: object) {
+    vi.stubGlobal("matchMedia", () => ({ matches: false }));
+    vi.mocked(fetchSignInOptions).mockResolvedValue(options as never);
+    const client = { sdk: { getAccessToken: () => "token" }, session: {}, security: new Store({ state: "ready" }) };
+    await render(<SignInEndedDialog device={{ name: "Desk" } as never} onClose={() => {}} />, client);
+    const dialog = [...document.querySelectorAll<HTMLElement>(".dlg")].at(-1)!;
+    return {
+        asksForPassword: dialog.querySelector('input[name="new-password"]') !== null,
+        renews: button(dialog, "Renew my keys") !== undefined,
+    };
+}
+
+test("after a rejected sign-in, nobody is asked for a password that a directory keeps", async () => {
+    expect(await afterRejectedSignIn({ has_password: true })).toEqual({ asksForPassword: true, renews: true });
+    expect(await afterRejectedSignIn({ directory_unlocks: true, keys_exposed: true })).toEqual({
+        asksForPassword: false,
+        renews: true,
+    });
+    expect(await afterRejectedSignIn({ directory_unlocks: false })).toEqual({ asksForPassword: false, renews: false });
 });
 
 async function comparesEmoji(isSignedOnServer: boolean): Promise<boolean> {

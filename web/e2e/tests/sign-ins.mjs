@@ -38,7 +38,9 @@ export const tests = {
         await assert.rejects(server.as(anna), /M_FORBIDDEN/);
         // Her own new device is announced as well, until she has answered.
         const own = await server.as({ ...anna, password: "granite kettle under seven moons" });
-        assert.notDeepEqual(await identityAt(own), stolen);
+        const renewed = await identityAt(own);
+        assert.ok(renewed, "she has an identity");
+        assert.notDeepEqual(renewed, stolen);
         await page.waitForSelector(ANNOUNCEMENT);
         await page.reload();
         await page.click(`${ANNOUNCEMENT} button:has-text("That was me")`);

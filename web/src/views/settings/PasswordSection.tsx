@@ -1,16 +1,13 @@
 /** The password, whether the server has seen it, and new keys for a person whose password was exposed. */
 import { useCallback, useEffect, useState } from "react";
-import { renewKeys } from "../../client/keyring/passwords.ts";
 import { fetchSignInOptions, type SignInOptions } from "../../client/session/signInOptions.ts";
 import { Button } from "../../design/Button.tsx";
 import { Dialog } from "../../design/Dialog.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
-import { ErrorLine } from "../ErrorLine.tsx";
-import { securityDialog } from "../security/securityStore.ts";
-import { useAsyncAction } from "../useAsyncAction.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { PasswordForm } from "../security/PasswordForm.tsx";
+import { RenewButton } from "../security/RenewButton.tsx";
 
 export function PasswordSection() {
     const t = useTranslation();
@@ -66,24 +63,5 @@ export function PasswordSection() {
                 </Dialog>
             )}
         </section>
-    );
-}
-
-function RenewButton({ onDone }: { onDone: () => void }) {
-    const t = useTranslation();
-    const client = useClient();
-    const action = useAsyncAction({ toast: true });
-    const renew = async (): Promise<void> => {
-        if (!(await action.run(() => renewKeys(client, null), t("settings.keysRenewed")))) return;
-        onDone();
-        securityDialog.set("key");
-    };
-    return (
-        <div>
-            <ErrorLine error={action.error} />
-            <Button variant="primary" busy={action.busy} disabled={action.busy} onClick={() => void renew()}>
-                {t("settings.renewKeys")}
-            </Button>
-        </div>
     );
 }
