@@ -61,6 +61,7 @@ async function evacuate(page) {
     await look(page, "demo-board");
     await press(page, "End alert");
     await press(page.getByRole("dialog"), "End alert");
+    await page.getByText(/^Live, /).waitFor({ state: "detached" });
 }
 
 /** @param {Page} page */

@@ -59,7 +59,7 @@ function LiveBoard({ board, at }: { board: Board; at: number }) {
             subtitle={
                 <>
                     <SentBy alert={alert} />
-                    <Freshness at={at} />
+                    <Freshness at={at} hasEnded={!!alert.closure} />
                 </>
             }
             actions={!isPhone && buttons}

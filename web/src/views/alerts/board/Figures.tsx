@@ -40,9 +40,11 @@ function useAge(at: number): number {
     return performance.now() - at;
 }
 
-export function Freshness({ at }: { at: number }) {
+export function Freshness({ at, hasEnded }: { at: number; hasEnded?: boolean }) {
     const t = useTranslation();
     const age = useAge(at);
+    // “Live” would suggest that the alert still runs.
+    if (age < STALE_MS && hasEnded) return <p className="sm b">{t("alerts.ended")}</p>;
     if (age < STALE_MS) return <p className="sm muted">{t("alerts.live", { seconds: Math.floor(age / 1_000) })}</p>;
     return (
         <p className="al-note critical b">
