@@ -9,7 +9,7 @@ use alphorn_host::control::execute;
 use alphorn_host::output::Output;
 use alphorn_model::{SystemEntropy, secret};
 use anyhow::{Context as _, ensure};
-use clap::{Args, Subcommand};
+use clap::{ArgGroup, Args, Subcommand};
 use serde_json::json;
 
 use crate::control::ControlRequest;
@@ -34,14 +34,15 @@ pub enum ApprovalsCommand {
 
 /// A proof, and what it has to state.
 #[derive(Debug, Args)]
+#[command(group = ArgGroup::new("keys").required(true))]
 pub struct VerifyOptions {
     /// The proof.
     pub(crate) file: PathBuf,
     /// The trust file, with the keys of the key officers and the accepted policies.
-    #[arg(long, value_name = "FILE", required_unless_present = "everyday")]
+    #[arg(long, value_name = "FILE", group = "keys")]
     pub(crate) trust: Option<PathBuf>,
     /// Verify an everyday approval instead, and print its keys, which you have to compare with their owners.
-    #[arg(long, conflicts_with = "trust")]
+    #[arg(long, group = "keys")]
     pub(crate) everyday: bool,
     /// Require this request id, for example payments.ledger.4711.
     #[arg(long)]
