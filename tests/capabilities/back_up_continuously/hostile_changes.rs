@@ -72,7 +72,8 @@ async fn the_loss_of_older_backups_raises_the_alarm() {
         std::fs::remove_file(manifest).unwrap();
     }
 
-    assert_eq!(result_of(&server, "backup status --wait").await["alarms"], json!(["objects_missing"]));
+    assert!(error_of(&server, "backup status --wait").await.contains("the backups need attention"));
+    assert!(doctor(&server).await.contains("Parts of the backup have disappeared"));
 }
 
 #[tokio::test]
