@@ -137,7 +137,11 @@ async fn a_node_that_is_cut_off_and_a_standby_site_compact_without_loss() {
     first.stop(0).await;
     clock.set(2 * 86_400).unwrap();
     first.restart(0).await;
-    first.restart(1).await;
+    // The first round of this node is due before it has the records.
+    first.block(1);
+    first.spawn(1);
+    until_more_are_removed(first.node(0), 2_000).await;
+    first.unblock(1);
     until_more_are_removed(first.node(1), 0).await;
     first.block(1);
     ward.author.send_text(&ward.room, "meanwhile").await;

@@ -11,7 +11,8 @@ use alphorn_host::doctor::Finding;
 use alphorn_host::node::{Node, after_unmute};
 use alphorn_host::output::Output;
 use alphorn_host::progress::Progress;
-use alphorn_log::jetstream::REPLAY_WINDOW;
+use alphorn_log::LogError;
+use alphorn_log::jetstream::{ClusterHandle, REPLAY_WINDOW, State};
 use alphorn_model::{Clock as _, Seq, SystemClock, TimestampMs};
 use alphorn_store::{CompactionLimit, Store, maintenance};
 use anyhow::Context as _;
@@ -38,6 +39,14 @@ fn last_allowed(applied: Seq, is_node: bool) -> Seq {
     applied.saturating_sub(if is_node { REPLAY_WINDOW } else { 0 })
 }
 
+/// A round ends at the records that the node has when it begins. Those that it has missed would wait for the next one.
+async fn wait_until_caught_up(cluster: &ClusterHandle) {
+    let may_be_behind = |state: &State| {
+        matches!(state, State::Starting | State::CatchingUp(_) | State::ReadOnly(LogError::NoQuorum))
+    };
+    drop(cluster.state().wait_for(|state| !may_be_behind(state)).await);
+}
+
 /// Compacts the log of this node regularly. `backed_up` returns the last record that the backup has, if there is a backup.
 pub fn start<F>(node: &Node, backed_up: impl Fn() -> F + Send + Sync + 'static)
 where
@@ -54,6 +63,10 @@ where
     tokio::spawn(after_unmute(async move {
         sleep(FIRST_PAUSE).await;
         loop {
+            if let Some(cluster) = &cluster {
+                wait_until_caught_up(cluster).await;
+            }
+
             let attempt = async {
                 let last =
                     last_allowed(engine.read(|reader| Ok(reader.applied()?)).await?, cluster.is_some());
