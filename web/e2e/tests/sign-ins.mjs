@@ -5,6 +5,7 @@ import { look, lookAtBothWidths } from "../look.mjs";
 import { accessible } from "./accessibility.mjs";
 
 const ANNOUNCEMENT = '.slot section:has-text("New sign-in to your account")';
+const BACKUP_VERSION = "**/room_keys/version/*";
 
 export const tests = {
     "a new sign-in is announced, ended if it was somebody else, and leads to a new password and keys": async ({
@@ -33,7 +34,17 @@ export const tests = {
         await lookAtBothWidths(page, "new-password");
         await page.keyboard.type("granite kettle under seven moons");
         await page.fill('input[name="new-password-again"]', "granite kettle under seven moons");
+        // The first attempt breaks off after the password has changed.
+        await page.route(BACKUP_VERSION, (route) =>
+            route.request().method() === "DELETE"
+                ? route.fulfill({ status: 400, json: { errcode: "M_UNKNOWN", error: "refused" } })
+                : route.fallback(),
+        );
         await page.keyboard.press("Enter");
+        await page.getByText("Your password is changed, but your keys are not renewed yet.").waitFor();
+        await lookAtBothWidths(page, "renewal-broke-off");
+        await page.unroute(BACKUP_VERSION);
+        await page.getByRole("button", { name: "Renew my keys" }).click();
         await page.waitForSelector(".dlg", { state: "detached" });
         await assert.rejects(server.as(anna), /M_FORBIDDEN/);
         // Her own new device is announced as well, until she has answered.

@@ -39,21 +39,16 @@ export async function unlockWithPasswordFromNowOn(client: AlphornClient): Promis
 
 /**
  * Replaces the identity and the key backup, and keeps all messages. Meanwhile their keys are only on this device, so it
- * must not be a shared one. Without a new password, no password unlocks from now on.
+ * must not be a shared one. Without `setPassword`, no password unlocks from now on.
  */
-export async function renewKeys(
-    client: AlphornClient,
-    password: string | null,
-    current?: PasswordProof,
-): Promise<void> {
+export async function renewKeys(client: AlphornClient, setPassword?: () => Promise<PasswordProof>): Promise<void> {
     const { keyring, security } = client;
     await keyring.flush();
     const restored = await security.restoreKeyBackup();
     if (security.getSnapshot().backup && (typeof restored === "string" || restored.done < restored.total))
         throw new Failure("history-incomplete");
-    const proof =
-        password === null ? await confirmPassword(client) : await changePassword(client, password, true, current);
-    if (password === null) await storage.write(client.sdk, "password", { declined: true });
+    const proof = await (setPassword ? setPassword() : confirmPassword(client));
+    if (!setPassword) await storage.write(client.sdk, "password", { declined: true });
     await security.resetIdentity(proof);
     if (proof) await keyring.addCredentials(proof.credentials);
     await keyring.flush();

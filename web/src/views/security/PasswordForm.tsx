@@ -26,19 +26,24 @@ export function PasswordForm({
     const [two, setTwo] = useState("");
     const [others, setOthers] = useState(true);
     const action = useAsyncAction();
+
+    // A renewal can break off after the password has changed. The next attempt continues from there.
+    const [changed, setChanged] = useState<{ password: string; proof: PasswordProof } | null>(null);
+    const setPassword = async (): Promise<PasswordProof> => {
+        if (changed?.password === one) return changed.proof;
+
+        const proof = await changePassword(client, one, renews || others, changed?.proof ?? current);
+        setChanged({ password: one, proof });
+        return proof;
+    };
+
     const submit = async (event: FormEvent): Promise<void> => {
         event.preventDefault();
 
         if (one !== two) return action.fail("settings.passwordsDiffer");
-        if (
-            !(await action.run(
-                async () =>
-                    void (await (renews
-                        ? renewKeys(client, one, current)
-                        : changePassword(client, one, others, current))),
-            ))
-        )
+        if (!(await action.run(async () => void (await (renews ? renewKeys(client, setPassword) : setPassword())))))
             return;
+        setChanged(null);
         setOne("");
         setTwo("");
         toasts.show({ title: t(renews ? "settings.keysRenewed" : "settings.passwordChanged") });
@@ -61,6 +66,7 @@ export function PasswordForm({
                 onChange={(event) => setTwo(event.target.value)}
                 error={action.error && t(action.error)}
             />
+            {changed && !action.busy && <p role="status">{t("settings.renewalBrokeOff")}</p>}
             {!renews && (
                 <Switch
                     label={t("settings.signOutOthers")}

@@ -13,7 +13,7 @@ export function RenewButton({ onDone }: { onDone: () => void }): ReactNode {
     const client = useClient();
     const action = useAsyncAction({ toast: true });
     const renew = async (): Promise<void> => {
-        if (!(await action.run(() => renewKeys(client, null), t("settings.keysRenewed")))) return;
+        if (!(await action.run(() => renewKeys(client), t("settings.keysRenewed")))) return;
         onDone();
         securityDialog.set("key");
     };
