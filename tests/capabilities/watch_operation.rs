@@ -1,5 +1,6 @@
 //! Operators see how the server is doing, plan its disks, and ask for help.
 
+mod load;
 pub(crate) mod metrics;
 mod support;
 

@@ -39,6 +39,7 @@ mod key_chain;
 mod locks;
 mod member_details;
 mod notifier;
+mod overload;
 mod password_hashes;
 mod passwords;
 mod presence_queue;

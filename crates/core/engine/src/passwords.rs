@@ -14,12 +14,13 @@ use argon2::{
     Algorithm, Argon2, Block, Params, Version,
     password_hash::{self, Output, PasswordHash, PasswordHasher as _, Salt, SaltString},
 };
-use tokio::sync::Semaphore;
+use tokio::{sync::Semaphore, time::Instant};
 
 use crate::{
     BcryptHash,
     budget::Subject,
     fair_queue::{FairQueue, Turn},
+    overload::OverloadDetector,
     sign_in_secret::{SaltedValue, derive},
 };
 
@@ -62,6 +63,7 @@ pub struct Passwords {
     hash_permits: Semaphore,
     spare_memory: parking_lot::Mutex<Weak<SpareMemory>>,
     verification_queue: FairQueue,
+    overload: parking_lot::Mutex<OverloadDetector>,
     /// When the accounts were last counted, and the share of those whose password a browser has to send.
     pub(crate) sent_share: parking_lot::Mutex<Option<(u64, f64)>>,
 }
@@ -76,6 +78,7 @@ impl Passwords {
             hash_permits,
             spare_memory: parking_lot::Mutex::default(),
             verification_queue: FairQueue::default(),
+            overload: parking_lot::Mutex::default(),
             sent_share: parking_lot::Mutex::default(),
         }
     }
@@ -165,7 +168,17 @@ impl Passwords {
     /// # Errors
     /// `M_LIMIT_EXCEEDED` if too many verifications for the same network are waiting.
     pub async fn wait_for_turn(&self, network: Subject) -> Result<Turn, Refusal> {
-        self.verification_queue.wait_for_turn(network).await
+        let entered_at = Instant::now();
+        let turn = self.verification_queue.wait_for_turn(network).await?;
+
+        self.overload.lock().note_wait(entered_at.elapsed(), Instant::now());
+        Ok(turn)
+    }
+
+    /// Returns true if verifications have recently waited for seconds.
+    #[must_use]
+    pub fn is_overloaded(&self) -> bool {
+        self.overload.lock().is_overloaded(Instant::now())
     }
 
     pub(crate) async fn derive(&self, password: &str, salt: &str) -> Result<String, Refusal> {

@@ -1,6 +1,6 @@
 //! Shows an overload to administrators: as a check, and as metrics.
 
-use alphorn_engine::{Priority, Scheduler};
+use alphorn_engine::{Engine, Priority, Scheduler};
 use alphorn_host::{checks::Check, doctor::Finding, node::Node};
 use prometheus_client::{
     metrics::{counter::Counter, family::Family, gauge::Gauge},
@@ -14,23 +14,27 @@ type ByPriority<M> = Family<[(&'static str, &'static str); 1], M>;
 pub(crate) fn watch(node: &Node) {
     let scheduler = node.engine.scheduler().clone();
     let check = Check::often(CHECK, "runbooks.md#the-server-is-overloaded").local();
-    node.checks.add(check, &scheduler, |scheduler| async move { Ok(Vec::from_iter(examine(&scheduler))) });
+    node.checks.add(check, &node.engine, |engine| async move { Ok(Vec::from_iter(examine(&engine))) });
     node.metrics.collect(move |registry| register(registry, &scheduler));
 }
 
-fn examine(scheduler: &Scheduler) -> Option<Finding> {
-    let delayed = Priority::ALL.into_iter().find(|priority| scheduler.load(*priority).is_overloaded)?;
-    let what = match delayed {
-        Priority::Background => "read marks, typing and key backups",
-        Priority::Ordinary => "sign-ins, files, history, read marks and key backups",
-        Priority::Broadcast => "sign-ins, messages in large rooms, files and read marks",
-        Priority::Conversation => "all requests except alerts",
-        Priority::Alert => "even alerts",
+fn examine(engine: &Engine) -> Option<Finding> {
+    let delayed = Priority::ALL.into_iter().find(|priority| engine.scheduler().load(*priority).is_overloaded);
+    // Passwords have a queue of their own, which can be long while the scheduler is idle.
+    let what = match (delayed, engine.passwords().is_overloaded()) {
+        (None, false) => return None,
+        (None, true) => "sign-ins",
+        (Some(Priority::Background), false) => "read marks, typing and key backups",
+        (Some(Priority::Background), true) => "sign-ins, read marks, typing and key backups",
+        (Some(Priority::Ordinary), _) => "sign-ins, files, history, read marks and key backups",
+        (Some(Priority::Broadcast), _) => "sign-ins, messages in large rooms, files and read marks",
+        (Some(Priority::Conversation), _) => "all requests except alerts",
+        (Some(Priority::Alert), _) => "even alerts",
     };
 
     let found = format!("the server is overloaded: {what} wait for seconds");
     let remedy = "it recovers by itself when the load falls. If this lasts or recurs, give it more cores or a faster disk";
-    let finding = if delayed >= Priority::Conversation { Finding::problem } else { Finding::fault };
+    let finding = if delayed >= Some(Priority::Conversation) { Finding::problem } else { Finding::fault };
     Some(finding(CHECK, found, remedy))
 }
 

@@ -7,19 +7,13 @@ use std::{
 
 use tokio::{sync::oneshot, time::Instant};
 
-use crate::{Priority, budget::Subject};
+use crate::{Priority, budget::Subject, overload::OverloadDetector};
 
 /// Most requests of one account in a queue.
 const WAITING_PER_ACCOUNT_MAX: usize = 1_000;
 
 /// In a longer queue, an account gets no second place.
 const WAITING_MAX: usize = 4_000;
-
-/// Requests that wait this long show that the node is overloaded.
-const OVERLOAD_DELAY: Duration = Duration::from_secs(2);
-
-/// The overload has ended when none has done so for this long, which is more than the time between two checks.
-const RECOVERY_TIME: Duration = Duration::from_secs(25);
 
 /// While requests wait this long, further ones are refused.
 const DELAY_MAX: Duration = Duration::from_secs(10);
@@ -91,7 +85,7 @@ struct Queue {
     overtaken: u32,
     refused: u64,
     started_at: Option<Instant>,
-    overloaded_at: Option<Instant>,
+    overload: OverloadDetector,
 }
 
 impl Queue {
@@ -101,9 +95,7 @@ impl Queue {
 
     /// Removes the next request. Cancelled ones cost their account no turn, because a sync leaves one behind whenever it moves ahead.
     fn pop(&mut self, now: Instant) -> Option<oneshot::Sender<()>> {
-        if self.delay(now) >= OVERLOAD_DELAY {
-            self.overloaded_at = Some(now);
-        }
+        self.overload.note_wait(self.delay(now), now);
         self.started_at = Some(now);
         self.overtaken = 0;
 
@@ -195,7 +187,7 @@ impl Queues {
 
     pub(super) fn load(&self, priority: Priority, now: Instant) -> Load {
         let queue = &self.0[priority as usize];
-        let is_overloaded = queue.overloaded_at.is_some_and(|at| now < at + RECOVERY_TIME);
+        let is_overloaded = queue.overload.is_overloaded(now);
         Load { waiting: queue.waiting, delay: queue.delay(now), refused: queue.refused, is_overloaded }
     }
 }

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::Priority::{Alert, Background, Conversation, Ordinary};
+use crate::overload::RECOVERY_TIME;
 
 fn user(number: usize) -> Subject {
     Subject::User(format!("@{number}:here"))
