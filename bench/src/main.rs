@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use clap::{Args, Parser, Subcommand};
 use tokio::task::LocalSet;
 
@@ -41,6 +41,7 @@ struct Cli {
 
 /// Selects the server to measure. By default, the program starts one and kills it at the end.
 #[derive(Args, Clone, Debug)]
+#[command(next_help_heading = "Options of all measurements")]
 struct TargetArgs {
     /// The server's executable. Default: `ALPHORN_BIN`, or else it is built.
     #[arg(long, global = true)]
@@ -48,7 +49,7 @@ struct TargetArgs {
     /// A data folder that is kept after the run, so that the next run can use its content.
     #[arg(long, global = true)]
     store: Option<PathBuf>,
-    /// Additional configuration for the started server, in TOML.
+    /// Additional settings for the started server, as TOML text. This is not the name of a file.
     #[arg(long, global = true)]
     config: Option<String>,
     /// The loopback address of a running server to measure instead (plain HTTP).
@@ -62,6 +63,8 @@ struct TargetArgs {
 #[derive(Debug, Subcommand)]
 enum Measure {
     /// Everybody signs in, chats, reads announcements, answers an alert, and returns after a failure.
+    ///
+    /// With the default times, a run takes nine minutes, and longer on a machine that is too slow for the crowd.
     Morning(crowd::morning::MorningArgs),
     /// The people of the morning write more than the server can carry, and receive an alert.
     Overload(crowd::overload::OverloadArgs),
@@ -91,6 +94,11 @@ enum Measure {
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<()> {
     let cli = Cli::parse();
+    // A bare name is looked up in `PATH`.
+    if let Some(path) = cli.target.bin.as_ref().filter(|path| path.components().count() > 1) {
+        ensure!(path.is_file(), "--bin: there is no program at {}", path.display());
+    }
+
     process::raise_open_files();
     let report = match cli.command {
         Measure::Morning(arguments) => {

@@ -98,7 +98,8 @@ impl fmt::Display for Report {
             self.measurements.iter().map(|measurement| measurement.name.chars().count()).max().unwrap_or(0);
         for measurement in &self.measurements {
             let Measurement { name, value, unit, .. } = measurement;
-            write!(formatter, "  {name:width$}  {value:>12.3} {unit:9}")?;
+            let decimals = if value.fract() == 0.0 { 0 } else { 3 };
+            write!(formatter, "  {name:width$}  {value:>12.decimals$} {unit:9}")?;
             match (measurement.goal, measurement.met) {
                 (Some(goal), Some(true)) => writeln!(formatter, "  target {goal}: met")?,
                 (Some(goal), _) => writeln!(formatter, "  target {goal}: MISSED")?,

@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::rc::Rc;
 use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use clap::Args;
 use tokio::time::{Instant, sleep};
 
@@ -52,12 +52,15 @@ pub(crate) struct MorningArgs {
 }
 
 pub(crate) async fn run(target: &TargetArgs, arguments: &MorningArgs) -> Result<Report> {
+    ensure!(arguments.seconds_per_message > 0.0, "--seconds-per-message must be more than 0");
+
     let deployment = &mut Deployment::start(target, arguments.cluster).await?;
     let world = World::create(deployment, arguments.people).await?;
     let mut report = Report::new("The morning");
     report.add_setting("people", arguments.people);
     report.add_setting("nodes", deployment.servers().len());
 
+    eprintln!("signing in for {} s", arguments.sign_in_seconds);
     let started = Instant::now();
     let cpu_before = deployment.sample();
     let own_cpu_before = process::cpu_time(std::process::id())?;
@@ -68,7 +71,11 @@ pub(crate) async fn run(target: &TargetArgs, arguments: &MorningArgs) -> Result<
     world.run_until(deployment, started + sign_in_time).await?;
     wait_for_sign_ins(&world, deployment).await?;
 
-    eprintln!("all have signed in after {} s", started.elapsed().as_secs());
+    eprintln!(
+        "all have signed in after {} s, and work for {} s",
+        started.elapsed().as_secs(),
+        arguments.work_seconds
+    );
     report.add_measurement("all have signed in after", started.elapsed().as_secs_f64(), "s");
     let work = Instant::now()..Instant::now() + Duration::from_secs(arguments.work_seconds);
     world.run_until(deployment, work.end).await?;
@@ -153,7 +160,7 @@ fn describe_traffic(world: &World, report: &mut Report, work: &Range<Instant>) {
         as_float(connections().map(|one| one.refusals.get()).sum()),
         "",
     );
-    report.add_measurement("timelines with a gap", as_float(world.gaps.get()), "");
+    report.add_measurement("syncs that left older events for scrolling back", as_float(world.gaps.get()), "");
     report.add_measurement("signing in, p99", world.sign_ins.borrow().percentile_ms(99.0), "ms");
     report.add_measurement("a read mark, p99", world.read_marks.borrow().percentile_ms(99.0), "ms");
     report.add_measurement(

@@ -69,7 +69,10 @@ pub(super) struct World {
 
 impl World {
     pub(super) async fn create(deployment: &mut Deployment, people: usize) -> Result<Rc<Self>> {
-        ensure!(people > 0 && people.is_multiple_of(TEAM_SIZE), "--people must be a multiple of {TEAM_SIZE}");
+        ensure!(
+            people > 0 && people.is_multiple_of(TEAM_SIZE),
+            "--people must be a positive multiple of {TEAM_SIZE}"
+        );
         eprintln!("creating {people} accounts and their rooms");
         let Organisation { rooms, signing_keys } = Organisation::create(deployment, people).await?;
         deployment.use_defaults().await?;
