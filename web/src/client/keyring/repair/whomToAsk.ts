@@ -10,6 +10,9 @@ import { isLargeRoom } from "../../sdk/largeRooms.ts";
 /** Besides the author. */
 const OTHERS_MAX = 4;
 
+/** Besides those. In a large room, members who are chosen blindly may not even have signed in. */
+const READERS_MAX = 3;
+
 /** Colleagues work in shifts, so a newcomer asks more of them. */
 const AUTHORS_MAX = 10;
 
@@ -19,6 +22,8 @@ const INVITER_WAIT_MS = 20_000;
 export class Helpers {
     readonly #others = new Map<string, string[]>();
     readonly #inviters = new Map<string, string[]>();
+    /** Each reader keeps their lot, so that the same few are asked for all gaps. */
+    readonly #lots = new Map<string, number>();
 
     constructor(private readonly client: MatrixClient) {}
 
@@ -29,7 +34,30 @@ export class Helpers {
         if (gap.beforeJoining)
             return [...new Set([...(await this.#inviter(room)), ...(await this.#welcomers(room, gap))])];
         const asksAuthor = gap.sender !== room.myUserId && room.getMember(gap.sender)?.membership !== "ban";
-        return [...new Set([...(asksAuthor ? [gap.sender] : []), ...(await this.#otherMembers(room))])];
+        const others = [...(await this.#otherMembers(room)), ...this.#readers(room, gap)];
+        return [...new Set([...(asksAuthor ? [gap.sender] : []), ...others])];
+    }
+
+    /** Members whose read receipts cover the message, and who therefore probably have its key. */
+    #readers(room: Room, gap: OwnGap): string[] {
+        const events = room.getLiveTimeline().getEvents();
+        // A message that is not loaded is older than all that are.
+        const position = events.findIndex((event) => event.getId() === gap.event);
+        const receipts = events.slice(Math.max(0, position)).flatMap((event) => room.getReceiptsForEvent(event));
+
+        // A large room loads only some of its members.
+        const isMember = (id: string): boolean => (room.getMember(id)?.membership ?? "join") === "join";
+        const readers = [...new Set(receipts.map(({ userId }) => userId))].filter(
+            (id) => id !== gap.sender && isMember(id) && isOtherPerson(room, id),
+        );
+
+        return readers.sort((one, other) => this.#lotOf(one) - this.#lotOf(other)).slice(0, READERS_MAX);
+    }
+
+    #lotOf(userId: string): number {
+        const lot = this.#lots.get(userId) ?? Math.random();
+        this.#lots.set(userId, lot);
+        return lot;
     }
 
     /** The same people for all gaps, so that the answer of one suffices. */
@@ -62,11 +90,7 @@ export class Helpers {
         if (known) return known;
         // In large rooms only members who are already known are considered.
         if (!isLargeRoom(room)) await room.loadMembersIfNeeded();
-        const canHelp = (id: string): boolean =>
-            id !== room.myUserId &&
-            room.getMember(id)?.membership === "join" &&
-            !isHook(id, room.myUserId) &&
-            !id.startsWith("@_");
+        const canHelp = (id: string): boolean => room.getMember(id)?.membership === "join" && isOtherPerson(room, id);
         const authors = room
             .getLiveTimeline()
             .getEvents()
@@ -84,4 +108,8 @@ export class Helpers {
         this.#others.set(room.roomId, chosen);
         return chosen;
     }
+}
+
+function isOtherPerson(room: Room, userId: string): boolean {
+    return userId !== room.myUserId && !isHook(userId, room.myUserId) && !userId.startsWith("@_");
 }
