@@ -70,7 +70,7 @@ async fn what_a_crowd_does_arrives_whole_and_in_few_responses() {
     let stranger = members.pop().unwrap();
     let (room, message) = room_with(&members).await;
     let (watcher, crowd) = members[1..].split_first().unwrap();
-    let kinds = ["m.read", "m.reaction", "m.presence", "devices"];
+    let kinds = ["m.read", "m.reaction", "m.presence", "devices", "io.alphorn.keyring.shared"];
     let expected: BTreeSet<_> =
         crowd.iter().flat_map(|one| kinds.map(|kind| (kind.to_owned(), one.user_id.clone()))).collect();
 
@@ -95,6 +95,7 @@ async fn what_a_crowd_does_arrives_whole_and_in_few_responses() {
             let reaction =
                 json!({"m.relates_to": {"rel_type": "m.annotation", "event_id": message, "key": "👍"}});
             member.send(&room, "m.reaction", reaction).await;
+            member.send(&room, "io.alphorn.keyring.shared", json!({"user_id": stranger.user_id})).await;
         }
     };
     tokio::join!(watching, acting);

@@ -20,6 +20,9 @@ const MESSAGES_MAX: NonZeroUsize = NonZeroUsize::MIN.saturating_add(16_383);
 /// The reaction with which a participant of a call asks to speak.
 const RAISED_HAND: char = '🖐';
 
+/// The notice that a member has passed keys on. A crowd that signs in for the first time causes one for each person.
+const KEYS_SHARED: &str = "io.alphorn.keyring.shared";
+
 const MEMBER: &str = "m.room.member";
 const NOW: Urgency = Urgency::Now(Priority::Conversation);
 
@@ -158,6 +161,10 @@ impl Routing {
         }
 
         let sender = Topic::user(&event.sender);
+        if event.kind == KEYS_SHARED {
+            others.push((sender, NOW));
+            return Urgency::Gathered;
+        }
         if let Some(relation) =
             Relation::parse(event.content.get()).filter(|relation| self.is_response(relation))
         {
