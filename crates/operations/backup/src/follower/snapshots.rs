@@ -13,6 +13,7 @@ use super::{Follower, Next};
 use crate::{
     error::{BackupError, Result, blocking},
     hash::Hex,
+    inspection::Depth,
     names::{SNAPSHOTS, SnapshotName},
     snapshot::{Manifest, PART_BYTES, parts_of},
     state::Checkpoint,
@@ -48,6 +49,14 @@ fn copy(store: &Store, backed_up: Option<Checkpoint>) -> Result<(File, Checkpoin
 }
 
 impl Follower {
+    /// A target that is too slow for a thorough inspection must still receive snapshots.
+    async fn has_lost_something(&self) -> Result<bool> {
+        match self.backups.inspect(Depth::Thorough).await {
+            Err(_) => self.backups.inspect(Depth::Quick).await,
+            found => found,
+        }
+    }
+
     pub(super) async fn write_snapshot(&self) -> Result<Next> {
         let state = self.state();
         let period_ms = u64::from(self.plan.snapshot_days) * DAY_MS;
@@ -60,7 +69,9 @@ impl Follower {
         self.check_clock().await?;
         self.target.check(self.engine().server_name().as_str()).await?;
         // The new snapshot would hide the loss of the previous one.
-        self.inspect().await?;
+        if state.snapshot_at_ms.is_some() && self.has_lost_something().await? {
+            return Ok(Next::Later);
+        }
         let (file, end) = self.copy_database(state.log).await?;
         let name = SnapshotName { at_ms: self.now(), chain: state.chain, records: end.seq };
         self.state.lock().copied_at_ms = Some(name.at_ms);
