@@ -41,7 +41,7 @@ export const tests = {
                 : route.fallback(),
         );
         await page.keyboard.press("Enter");
-        await page.getByText("Your password is changed, but your keys are not renewed yet.").waitFor();
+        await page.getByText("Your password is changed, but the renewal of your keys is not finished.").waitFor();
         await lookAtBothWidths(page, "renewal-broke-off");
         await page.unroute(BACKUP_VERSION);
         await page.getByRole("button", { name: "Renew my keys" }).click();

@@ -35,7 +35,8 @@ export function SignInEndedDialog({ device, password, onClose }: Props): ReactNo
     return (
         <Dialog title={t("security.signInEnded")} closeLabel={t("shell.close")} onClose={onClose}>
             <p>
-                <Trans of="security.signInEndedText" device={<Name of={device.name} />} /> {t("security.keysAtRisk")}
+                <Trans of="security.signInEndedText" device={<Name of={device.name} />} />{" "}
+                {opensKeys && t("security.keysAtRisk")}
             </p>
             {inDirectory && <p>{t("settings.inDirectory")}</p>}
             {opensKeys && !canRenew && <p>{t("security.protectElsewhere", { button: t("settings.protect") })}</p>}
