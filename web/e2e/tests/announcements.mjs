@@ -11,6 +11,8 @@ import { act } from "./messages.mjs";
 
 const EXPLANATION = '.cmp.closed:has-text("This room is for announcements")';
 const CALL = 'button[aria-label="Call"]';
+/** So many that one reader is rarely among those who are chosen by lot. */
+const CROWD = 20;
 
 /** Anna creates the room, and Beat enters it as a member of a group. `choose` fills in more of the dialog. */
 async function newsRoom(world, choose) {
@@ -33,14 +35,16 @@ async function newsRoom(world, choose) {
     const room = new URL(author.url()).pathname.split("/")[2];
     const admin = await world.server.admin(anna);
     const { group } = await admin("POST", "/groups", { name: "Staff" });
-    await admin("POST", `/groups/${group.group_id}/members`, { add: [beat.id] });
+    const addToStaff = (people) =>
+        admin("POST", `/groups/${group.group_id}/members`, { add: people.map(({ id }) => id) });
+    await addToStaff([beat]);
     await admin("PUT", `/groups/${group.group_id}/rooms/${room}`, {});
 
     await reader.waitForSelector('.rrow:not(.invitation):has-text("News")');
     await openRoom(reader, "News");
     await reader.waitForSelector(EXPLANATION);
 
-    return { author, reader, room, beat };
+    return { author, reader, room, beat, addToStaff };
 }
 
 async function startPoll(page) {
@@ -85,6 +89,30 @@ export const tests = {
         await author.click(CALL);
         await join(reader);
         await until("Beat hears Anna", () => hears(reader, ANNA.hz));
+    }),
+
+    "a reader passes the key of an announcement on while its author is away": inOrganisation(async (world) => {
+        const { author, reader, addToStaff } = await newsRoom(world, () => {});
+        const crowd = await Promise.all(
+            Array.from({ length: CROWD }, (_, index) => world.server.person(`nurse${index}`)),
+        );
+        await addToStaff(crowd);
+        await author
+            .getByText(`${CROWD + 2} members`)
+            .first()
+            .waitFor();
+
+        await write(author, "Teams is down");
+        await reads(reader, "Teams is down");
+        await author.waitForSelector('.msg.own [aria-label^="Read"]', { state: "attached" });
+        await author.context().close();
+
+        const nurse = await computer(world);
+        await signIn(nurse, crowd[0]);
+        await openRoom(nurse, "News");
+        await reads(nurse, "Teams is down");
+        await reader.getByText(/passed earlier messages on to/).waitFor();
+        await look(reader, "announcements-passed-key");
     }),
 
     "readers of unencrypted announcements vote": inOrganisation(async (world) => {

@@ -19,8 +19,6 @@ import { accessible } from "./accessibility.mjs";
 /** Phones hide this icon, and show a word instead. */
 const READ_MARK = '[aria-label^="Read"]';
 const HANDOVER = "Night handover: bed 7 is nil by mouth";
-/** So many that the reader is rarely among those who are chosen by lot. */
-const CROWD = 20;
 
 export const tests = {
     "keyring: messages wait for somebody who is signed out, also after their author has left": async (world) => {
@@ -90,27 +88,6 @@ export const tests = {
         await openWard(first);
         await first.waitForSelector(`.msg.own ${READ_MARK}`, { state: "attached" });
         assert.equal(await first.getByText("can’t read this yet").count(), 0);
-    },
-
-    "keyring: in a crowd, somebody who has read a message passes its key on while the author is away": async (
-        world,
-    ) => {
-        const { server } = world;
-        const { anna, beat, room } = await ward(server);
-        const crowd = await Promise.all(Array.from({ length: CROWD }, (_, index) => server.person(`nurse${index}`)));
-        await once(server, anna, async (ask) => {
-            for (const { id } of crowd) await ask("POST", `/rooms/${room}/invite`, { user_id: id });
-        });
-        await Promise.all(crowd.map((person) => once(server, person, (ask) => ask("POST", `/join/${room}`, {}))));
-
-        const reader = await arrive(world, beat, { first: true });
-        const author = await arrive(world, anna, { first: true });
-        await write(author, HANDOVER);
-        await reads(reader, HANDOVER);
-        await author.waitForSelector(`.msg.own ${READ_MARK}`, { state: "attached" });
-        await author.context().close();
-
-        await reads(await arrive(world, crowd[0], { first: true }), HANDOVER);
     },
 
     "keyring: a key that got lost on its way is repaired, but opens nothing from before the reader joined": async (

@@ -1,4 +1,5 @@
 /** Permissions in a room: power levels, and the roles that users see. */
+import { HISTORY_SHARED } from "./keyRepair.ts";
 import { RESIDENCY } from "./sites.ts";
 
 export interface PowerLevels {
@@ -220,8 +221,17 @@ export function withLevel(content: Content, userId: string, wanted: number): Rec
     return { ...content, users };
 }
 
-/** A redaction takes a reaction back. Encrypted votes look like messages, so readers vote only without encryption. */
-const READERS_EVENTS = ["m.reaction", "m.room.redaction", "m.poll.response", "org.matrix.msc3381.poll.response"];
+/**
+ * A redaction takes a reaction back. Encrypted votes look like messages, so readers vote only without encryption. A reader
+ * passes a key on only together with the notice of it.
+ */
+const READERS_EVENTS = [
+    "m.reaction",
+    "m.room.redaction",
+    "m.poll.response",
+    "org.matrix.msc3381.poll.response",
+    HISTORY_SHARED,
+];
 
 /** The content of a room in which only moderators write, and everybody reacts. */
 export function forAnnouncements(content: Content): Record<string, unknown> {

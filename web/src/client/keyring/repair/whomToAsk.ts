@@ -1,7 +1,7 @@
 /** Chooses the members who are asked for a key. */
 import { HISTORY_SHARED } from "../../../model/keyRepair.ts";
 import { serverNow } from "../../serverTime.ts";
-import type { MatrixClient, Room } from "matrix-js-sdk";
+import { ReceiptType, type MatrixClient, type Room } from "matrix-js-sdk";
 import type { OwnGap } from "../../../model/keyRepair.ts";
 import { isHook } from "../../../model/names.ts";
 import { fetchEntitlements } from "./protocol.ts";
@@ -9,9 +9,6 @@ import { isLargeRoom } from "../../sdk/largeRooms.ts";
 
 /** Besides the author. */
 const OTHERS_MAX = 4;
-
-/** Besides those. In a large room, members who are chosen blindly may not even have signed in. */
-const READERS_MAX = 3;
 
 /** Colleagues work in shifts, so a newcomer asks more of them. */
 const AUTHORS_MAX = 10;
@@ -22,8 +19,6 @@ const INVITER_WAIT_MS = 20_000;
 export class Helpers {
     readonly #others = new Map<string, string[]>();
     readonly #inviters = new Map<string, string[]>();
-    /** Each reader keeps their lot, so that the same few are asked for all gaps. */
-    readonly #lots = new Map<string, number>();
 
     constructor(private readonly client: MatrixClient) {}
 
@@ -34,30 +29,7 @@ export class Helpers {
         if (gap.beforeJoining)
             return [...new Set([...(await this.#inviter(room)), ...(await this.#welcomers(room, gap))])];
         const asksAuthor = gap.sender !== room.myUserId && room.getMember(gap.sender)?.membership !== "ban";
-        const others = [...(await this.#otherMembers(room)), ...this.#readers(room, gap)];
-        return [...new Set([...(asksAuthor ? [gap.sender] : []), ...others])];
-    }
-
-    /** Members whose read receipts cover the message, and who therefore probably have its key. */
-    #readers(room: Room, gap: OwnGap): string[] {
-        const events = room.getLiveTimeline().getEvents();
-        // A message that is not loaded is older than all that are.
-        const position = events.findIndex((event) => event.getId() === gap.event);
-        const receipts = events.slice(Math.max(0, position)).flatMap((event) => room.getReceiptsForEvent(event));
-
-        // A large room loads only some of its members.
-        const isMember = (id: string): boolean => (room.getMember(id)?.membership ?? "join") === "join";
-        const readers = [...new Set(receipts.map(({ userId }) => userId))].filter(
-            (id) => id !== gap.sender && isMember(id) && isOtherPerson(room, id),
-        );
-
-        return readers.sort((one, other) => this.#lotOf(one) - this.#lotOf(other)).slice(0, READERS_MAX);
-    }
-
-    #lotOf(userId: string): number {
-        const lot = this.#lots.get(userId) ?? Math.random();
-        this.#lots.set(userId, lot);
-        return lot;
+        return [...new Set([...(asksAuthor ? [gap.sender] : []), ...(await this.#otherMembers(room, gap))])];
     }
 
     /** The same people for all gaps, so that the answer of one suffices. */
@@ -72,7 +44,7 @@ export class Helpers {
         return [
             ...senders(HISTORY_SHARED, OTHERS_MAX),
             ...senders("m.room.encrypted", AUTHORS_MAX),
-            ...(await this.#otherMembers(room)),
+            ...(await this.#otherMembers(room, gap)),
         ];
     }
 
@@ -84,23 +56,27 @@ export class Helpers {
         return inviter ? [inviter] : [];
     }
 
-    /** Half of them have written lately, and the others are chosen by lot, so that each start tries new ones. */
-    async #otherMembers(room: Room): Promise<string[]> {
+    /**
+     * Half of them have written lately. The others are chosen by lot, so that each start tries new ones, and preferably among
+     * the readers of the room's first gap: in a crowd, other members may not even have signed in.
+     */
+    async #otherMembers(room: Room, gap: OwnGap): Promise<string[]> {
         const known = this.#others.get(room.roomId);
         if (known) return known;
         // In large rooms only members who are already known are considered.
         if (!isLargeRoom(room)) await room.loadMembersIfNeeded();
-        const canHelp = (id: string): boolean => room.getMember(id)?.membership === "join" && isOtherPerson(room, id);
+        const readers = readersOf(room, gap.event);
+        const canHelp = (id: string): boolean =>
+            id !== room.myUserId &&
+            (room.getMember(id) ? room.getMember(id)?.membership === "join" : readers.has(id)) &&
+            !isHook(id, room.myUserId) &&
+            !id.startsWith("@_");
         const authors = room
             .getLiveTimeline()
             .getEvents()
             .filter((event) => event.isEncrypted());
         const recent = [...new Set(authors.map((event) => event.getSender()!).reverse())].filter(canHelp);
-        const drawn = room
-            .getJoinedMembers()
-            .map(({ userId }) => ({ userId, lot: Math.random() }))
-            .sort((one, other) => one.lot - other.lot)
-            .map(({ userId }) => userId);
+        const drawn = [...shuffled([...readers]), ...shuffled(room.getJoinedMembers().map(({ userId }) => userId))];
         const chosen = [...new Set([...recent.slice(0, OTHERS_MAX / 2), ...drawn.filter(canHelp)])].slice(
             0,
             OTHERS_MAX,
@@ -110,6 +86,22 @@ export class Helpers {
     }
 }
 
-function isOtherPerson(room: Room, userId: string): boolean {
-    return userId !== room.myUserId && !isHook(userId, room.myUserId) && !userId.startsWith("@_");
+/** The members whose read receipts cover a message of the room's own timeline, and who therefore probably have its key. */
+function readersOf(room: Room, eventId: string): Set<string> {
+    const events = room.getLiveTimeline().getEvents();
+    const position = events.findIndex((event) => event.getId() === eventId);
+    const later = position === -1 ? [] : events.slice(position);
+    const laterIds = new Set(later.map((event) => event.getId()));
+
+    // The SDK makes up a receipt for the sender of each event, even of a join.
+    const hasSentOne = (userId: string): boolean =>
+        laterIds.has(room.getReadReceiptForUserId(userId, true, ReceiptType.Read)?.eventId);
+    return new Set(later.flatMap((event) => room.getUsersReadUpTo(event)).filter(hasSentOne));
+}
+
+function shuffled(userIds: readonly string[]): string[] {
+    return userIds
+        .map((userId) => ({ userId, lot: Math.random() }))
+        .sort((one, other) => one.lot - other.lot)
+        .map(({ userId }) => userId);
 }
