@@ -26,6 +26,8 @@ pub(super) struct Connection {
     pub(super) responses: Cell<usize>,
     /// Responses with status 429.
     pub(super) refusals: Cell<usize>,
+    /// Requests that got no response in time.
+    pub(super) timeouts: Cell<usize>,
 }
 
 impl Connection {
@@ -36,6 +38,7 @@ impl Connection {
             token: RefCell::default(),
             responses: Cell::default(),
             refusals: Cell::default(),
+            timeouts: Cell::default(),
         }
     }
 
@@ -57,8 +60,9 @@ impl Connection {
                     response.json()["retry_after_ms"].as_u64().unwrap_or(RETRY_MS)
                 }
                 Ok(response) if response.status != StatusCode::SERVICE_UNAVAILABLE => return Ok(result?),
-                Err(error @ HttpError::Timeout { .. }) => bail!("{method} {path}: {error}"),
                 _ => {
+                    let is_timeout = matches!(result, Err(HttpError::Timeout { .. }));
+                    self.timeouts.update(|count| count + usize::from(is_timeout));
                     self.node.set(node + 1);
                     RETRY_MS
                 }

@@ -160,6 +160,7 @@ fn describe_traffic(world: &World, report: &mut Report, work: &Range<Instant>) {
         as_float(connections().map(|one| one.refusals.get()).sum()),
         "",
     );
+    describe_timeouts(world, report);
     report.add_measurement("syncs that left older events for scrolling back", as_float(world.gaps.get()), "");
     report.add_measurement("signing in, p99", world.sign_ins.borrow().percentile_ms(99.0), "ms");
     report.add_measurement("a read mark, p99", world.read_marks.borrow().percentile_ms(99.0), "ms");
@@ -170,6 +171,11 @@ fn describe_traffic(world: &World, report: &mut Report, work: &Range<Instant>) {
     );
 
     describe_deliveries(world, report, work);
+}
+
+pub(super) fn describe_timeouts(world: &World, report: &mut Report) {
+    let timeouts = as_float(world.people.iter().map(|person| person.connection.timeouts.get()).sum());
+    report.add_measurement_with_goal("requests that timed out", timeouts, "", Goal::AtMost(0.0));
 }
 
 fn describe_deliveries(world: &World, report: &mut Report, work: &Range<Instant>) {

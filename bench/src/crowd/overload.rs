@@ -8,7 +8,7 @@ use tokio::time::Instant;
 
 use super::audit;
 use super::deployment::Deployment;
-use super::morning::SECONDS_PER_MESSAGE;
+use super::morning::{SECONDS_PER_MESSAGE, describe_timeouts};
 use super::organisation::RoomKind;
 use super::world::World;
 use crate::TargetArgs;
@@ -75,6 +75,7 @@ pub(crate) async fn run(target: &TargetArgs, arguments: &OverloadArgs) -> Result
     report.add_measurement("from sending to receiving in a team, p99", deliveries.percentile_ms(99.0), "ms");
     report.add_measurement("a read mark, p99", world.read_marks.borrow().percentile_ms(99.0), "ms");
     report.add_measurement("requests that had to be repeated later", as_float(refusals), "");
+    describe_timeouts(&world, &mut report);
     report.add_measurement_with_goal("most memory", deployment.peak_memory_mb, "MB", Goal::AtMost(1_000.0));
 
     audit::check(&world).await?;
