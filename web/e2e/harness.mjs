@@ -348,6 +348,17 @@ export class Server {
     }
 }
 
+/**
+ * Reports the errors that a page has not caught. Signing out makes the browser abort all running transactions, just
+ * before the page is replaced, which is no fault. Such errors of the browser itself have an empty stack.
+ */
+function onUncaught(page, report) {
+    let isBeingCleared = false;
+    page.on("request", (request) => (isBeingCleared ||= request.url().endsWith("/clear-browser-data")));
+    page.on("domcontentloaded", () => (isBeingCleared = false));
+    page.on("pageerror", (error) => (error.stack || !isBeingCleared) && report(error));
+}
+
 /** A browser. `visit` opens the client in a separate profile. */
 export class Browser {
     /**
@@ -428,7 +439,7 @@ export class Browser {
         const errors = [];
         loggedErrors.set(page, errors);
         // Tests fail if the page violates its policy, throws an error, or sends requests to other servers.
-        page.on("pageerror", (error) => this.faults.push(`thrown: ${error.stack ?? error.message}`));
+        onUncaught(page, (error) => this.faults.push(`thrown: ${error.stack || error} on ${page.url()}`));
         page.on("console", (message) => {
             if (message.type() === "error") errors.push(`${message.text()} ${message.location().url}`);
             if (/Content Security Policy/.test(message.text())) this.faults.push(message.text());
