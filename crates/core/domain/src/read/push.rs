@@ -25,6 +25,9 @@ use glob::{Budget, Extent, matches};
 
 pub use event::PushEvent;
 
+/// The notice that a member has passed keys on. Devices send it by themselves, so no rule makes it notify anybody.
+pub const KEYS_SHARED: &str = "io.alphorn.keyring.shared";
+
 /// The default rules that the specification lacks. Apps apply the rules again after decrypting, so without these they would
 /// silence what the server has pushed.
 static FURTHER_RULES: LazyLock<Ruleset> = LazyLock::new(|| {
@@ -202,7 +205,7 @@ pub struct PushOutcome {
 #[must_use]
 pub fn push_outcome(rules: &Ruleset, event: &PushEvent, context: &PushContext) -> PushOutcome {
     let matcher = RuleMatcher { event, context: &context.0, budget: Budget::default() };
-    if event.text("sender") == Some(context.0.user_id.as_str()) {
+    if event.text("sender") == Some(context.0.user_id.as_str()) || event.text("type") == Some(KEYS_SHARED) {
         return PushOutcome::default();
     }
     let Some(rule) = rules.iter().find(|rule| matcher.matches_rule(*rule)) else {

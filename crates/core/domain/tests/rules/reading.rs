@@ -2,7 +2,7 @@
 
 use alphorn_domain::read::{
     HistoryVisibility, PushContext, PushEvent, VisibilityInput, client_event, default_ruleset, is_visible,
-    prune, prune_content, push_outcome, stripped_state,
+    prune, prune_content, push_outcome, read_ruleset, stripped_state,
 };
 use alphorn_domain::{NewRoom, Redaction, decide_redaction};
 use alphorn_model::{RawJson, RoomVersionId};
@@ -209,5 +209,18 @@ fn default_push_rules_notify() {
         assert_eq!(outcome(&room, 2, "bob", &bobs_rules), (false, false));
         room.invite("alice", "carol").unwrap();
         assert_eq!(outcome(&room, 3, "carol", &default_ruleset(&user("carol"))), (true, false));
+    }
+}
+
+#[test]
+fn the_notice_of_passed_keys_notifies_nobody() {
+    let mut room = Room::public(&RoomVersionId::V12);
+    room.join("bob").unwrap();
+    let everything = json!({ "rule_id": "all", "default": false, "enabled": true, "conditions": [], "actions": ["notify"] });
+    let rules = read_ruleset(&user("bob"), Some(&raw(json!({ "global": { "override": [everything] } }))));
+
+    for (kind, notifies) in [("org.example.other", true), ("io.alphorn.keyring.shared", false)] {
+        room.send("alice", kind, json!({ "user_id": user("carol") })).unwrap();
+        assert_eq!(outcome(&room, 3, "bob", &rules), (notifies, false), "{kind}");
     }
 }

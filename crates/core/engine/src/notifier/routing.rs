@@ -2,6 +2,7 @@
 
 use std::{borrow::Cow, num::NonZeroUsize};
 
+use alphorn_domain::read::push::KEYS_SHARED;
 use alphorn_model::{
     Aggregate, Fact, Record, Relation,
     alert::SERVICE_LOCALPART,
@@ -19,9 +20,6 @@ const MESSAGES_MAX: NonZeroUsize = NonZeroUsize::MIN.saturating_add(16_383);
 
 /// The reaction with which a participant of a call asks to speak.
 const RAISED_HAND: char = '🖐';
-
-/// The notice that a member has passed keys on. A crowd that signs in for the first time causes one for each person.
-const KEYS_SHARED: &str = "io.alphorn.keyring.shared";
 
 const MEMBER: &str = "m.room.member";
 const NOW: Urgency = Urgency::Now(Priority::Conversation);
