@@ -52,7 +52,7 @@ impl Follower {
     /// A target that is too slow for a thorough inspection must still receive snapshots.
     async fn has_lost_something(&self) -> Result<bool> {
         match self.backups.inspect(Depth::Thorough).await {
-            Err(_) => self.backups.inspect(Depth::Quick).await,
+            Err(BackupError::Target(_)) => self.backups.inspect(Depth::Quick).await,
             found => found,
         }
     }
