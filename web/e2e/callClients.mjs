@@ -9,6 +9,7 @@ import { fileURLToPath } from "node:url";
 import { Firefox } from "./firefox.mjs";
 import { Browser, Server, signIn, until } from "./harness.mjs";
 import { connectionStatistics, hears, seenColours, withMedia } from "./media.mjs";
+import { enterOwnNetwork } from "./ownNetwork.mjs";
 import { ANNA, BEAT, choose, hearEachOther, press, sees } from "./tests/calls.mjs";
 import { enterWard, hearsInWard, seesInWard, watchWard } from "./ward.mjs";
 
@@ -87,7 +88,6 @@ async function shareScreen(from, to) {
 }
 
 async function withPython(world) {
-    execFileSync(`${CLIENTS}run`, ["--prepare", "livekit"], { stdio: "inherit" });
     const { a, anna, room } = await startCall(world, []);
     for (const connections of [1, 2]) {
         const python = spawn(
@@ -119,6 +119,8 @@ async function printState(page) {
     console.log(await page.evaluate(() => document.querySelector(".call")?.innerText));
     console.table(streams, columns);
 }
+
+enterOwnNetwork(() => execFileSync(`${CLIENTS}run`, ["--prepare", "livekit"], { stdio: "inherit" }));
 
 const SCENARIOS = { firefox: withFirefox, python: withPython };
 for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys(SCENARIOS)) {

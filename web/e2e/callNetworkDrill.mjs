@@ -2,12 +2,12 @@
 // network namespace of its own, and needs root, iproute2 and nftables. IPV6=1 sends the media by IPv6.
 import assert from "node:assert/strict";
 import { execSync } from "node:child_process";
-import { networkInterfaces } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { startDelayProxy } from "./delayProxy.mjs";
 import { localCandidate, wayOf } from "./firewall.mjs";
 import { Browser, Server, until } from "./harness.mjs";
 import { hears, longestSilences, recordPitches, seenColours } from "./media.mjs";
+import { enterOwnNetwork } from "./ownNetwork.mjs";
 import { ANNA, groupCall, join, press } from "./tests/calls.mjs";
 
 /** Clients reach the server through a proxy, which can delay packets. */
@@ -21,14 +21,8 @@ const run = (commands) => execSync(`set -e; ${commands}`, { stdio: "inherit" });
 const setRule = (rule) => run(`nft 'flush chain inet drill in; ${rule ? `add rule inet drill in ${rule}` : ""}'`);
 
 function createNetwork() {
-    assert.deepEqual(networkInterfaces(), {}, "this drill needs an empty network namespace");
-    run(`ip link set lo up
-        ip link add name eth0 type veth peer name eth1
-        ip address add 198.51.100.1/24 dev eth0
-        ip address add 2001:db8::1/64 dev eth0 nodad
-        ip link set eth0 up; ip link set eth1 up
-        ip route add default dev eth0; ip -6 route add default dev eth0
-        tc qdisc add dev lo root handle 1: htb
+    enterOwnNetwork();
+    run(`tc qdisc add dev lo root handle 1: htb
         nft 'add table inet drill; add chain inet drill in { type filter hook input priority 0; }'
         nft 'add chain inet drill out { type filter hook output priority 0; }'`);
 }

@@ -1,5 +1,4 @@
 // `npm run e2e:meetings [-- clients python calendars failover]`: meetings with other programs than Chromium, and on a cluster.
-// The scenario `clients` needs ALPHORN_ELEMENT_CALL, the folder that `npm run e2e:calls` downloads.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -7,10 +6,12 @@ import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Cluster } from "./cluster.mjs";
+import { downloadElementCall } from "./downloadElementCall.mjs";
 import { prepareElementCall } from "./elementCall.mjs";
 import { Firefox } from "./firefox.mjs";
 import { Browser, Server, until } from "./harness.mjs";
 import { hears, seenColours, withMedia } from "./media.mjs";
+import { enterOwnNetwork } from "./ownNetwork.mjs";
 import { ANNA, BEAT, hearEachOther, sees } from "./tests/calls.mjs";
 import { admit, askToJoin, button, createMeeting, onCallsPage, passLobby } from "./tests/meetings.mjs";
 
@@ -74,7 +75,6 @@ async function clients(cleanups) {
     const gina = await admit(a, "Gina");
     await step("sound with a guest in Firefox", () => hearEachOther(a, guest, "with Firefox"));
     await step("pictures", () => Promise.all([sees(a, gina, "green white"), sees(guest, anna, "red white")]));
-    assert.ok(process.env.ALPHORN_ELEMENT_CALL, "set ALPHORN_ELEMENT_CALL");
     const { frame, cleo } = await joinElementCall(browser, server, anna);
     await step("sound with Element Call", async () => {
         await until("the host hears both", () => hears(a, BEAT.hz, CLEO.hz));
@@ -95,7 +95,6 @@ async function clients(cleanups) {
 }
 
 async function python(cleanups) {
-    execFileSync(`${CLIENTS}run`, ["--prepare", "livekit"], { stdio: "inherit" });
     const server = await startServer(cleanups);
     execFileSync(
         join(CACHE, "alphorn/clients/livekit/bin/python"),
@@ -202,6 +201,11 @@ async function failover(cleanups) {
     });
     assert.deepEqual(browser.faults, []);
 }
+
+enterOwnNetwork(() => {
+    downloadElementCall();
+    execFileSync(`${CLIENTS}run`, ["--prepare", "livekit"], { stdio: "inherit" });
+});
 
 const SCENARIOS = { clients, python, calendars, failover };
 for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys(SCENARIOS)) {

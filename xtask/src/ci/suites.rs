@@ -29,13 +29,12 @@ const SUITES: &[(&str, &str, &str)] = &[
     (
         "call-clients",
         "npm --prefix web run --silent e2e:call-clients",
-        "chromium firefox-esr pulseaudio venv",
+        "root ip chromium firefox-esr pulseaudio venv",
     ),
     (
         "meetings",
-        "ALPHORN_ELEMENT_CALL=$PWD/tests/clients/element-call/node_modules/@element-hq/element-call-embedded/dist \
-         npm --prefix web run --silent e2e:meetings",
-        "chromium firefox-esr pulseaudio venv khal",
+        "npm --prefix web run --silent e2e:meetings",
+        "root ip chromium firefox-esr pulseaudio venv khal",
     ),
     ("sdks", "tests/clients/run", "venv"),
     ("oauth", "npm --prefix tests/clients/oauth ci && node tests/clients/oauth/scenario.mjs", "chromium"),
