@@ -53,6 +53,36 @@ function putOff(context) {
 }
 
 export const tests = {
+    "a first sign-in adds no line to a large room, and the lines for newcomers are folded": async (world) => {
+        const { room, crowd, reader, author } = await largeRoom(world);
+        const gina = await world.server.person("gina");
+        await once(world.server, gina, (ask) => ask("POST", `/join/${room}`, {}));
+        await author
+            .getByText(`${CROWD + 3} members`)
+            .first()
+            .waitFor();
+        await write(author, "Teams is down");
+
+        const late = await computer(world);
+        await signIn(late, gina);
+        await openRoom(late, "Everybody");
+        await reads(late, "Teams is down");
+        await write(late, "Understood");
+        await reads(reader, "Understood");
+        const lines = reader.getByText(/passed earlier messages on to/);
+        assert.equal(await lines.count(), 0);
+
+        await everybody(crowd, (member) =>
+            member.ask("PUT", `/rooms/${room}/send/io.alphorn.keyring.shared/1`, { user_id: member.id }),
+        );
+        await write(author, "Welcome to all");
+        await reads(reader, "Welcome to all");
+        assert.equal(await lines.count(), 0);
+        await look(reader, "crowd-passed-keys");
+        await reader.locator(".unfold").last().click();
+        await lines.first().waitFor();
+    },
+
     "a crowd gets the key of a message, and costs its readers nothing for each member": async (world) => {
         const { room, crowd, reader, author, asked } = await largeRoom(world);
 

@@ -1,4 +1,5 @@
 /** The rules by which members pass missing message keys on to each other: docs/decisions/0111. Pure. */
+import { isLarge } from "./roomSummary.ts";
 import { DAY_MS } from "./time.ts";
 
 /**
@@ -93,4 +94,17 @@ export function decide(facts: Case): "pass" | "ask" | "welcome" | "decline" {
     if (facts.consent) return "pass";
     if (facts.predecessor === "recipient" || hasShared) return facts.hasClass ? "welcome" : "pass";
     return facts.isAuthor ? "ask" : "decline";
+}
+
+/** Whether the room is told of a passed key. A large one is not for each first sign-in: docs/decisions/0154. */
+export function needsNotice(facts: Case, members: number): boolean {
+    const wasRecipient = facts.message === "recipient" && facts.predecessor === "recipient";
+    const isRoutine = wasRecipient && facts.hasFirstIdentity && !facts.hasClass;
+
+    return !(isRoutine && isLarge(members));
+}
+
+/** The account that a notice names. Even readers of announcements can send one, so other text does not count. */
+export function recipientOf({ user_id: userId }: Record<string, unknown>): string | null {
+    return typeof userId === "string" && /^@[!-9;-~]+:[!-~]+$/.test(userId) ? userId : null;
 }

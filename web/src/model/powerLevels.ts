@@ -223,7 +223,7 @@ export function withLevel(content: Content, userId: string, wanted: number): Rec
 
 /**
  * A redaction takes a reaction back. Encrypted votes look like messages, so readers vote only without encryption. A reader
- * passes a key on only together with the notice of it.
+ * usually passes a key on only together with the notice of it.
  */
 const READERS_EVENTS = [
     "m.reaction",

@@ -1,7 +1,7 @@
 /** Converts events of the SDK to timeline items. Every field is validated, because other users control it. */
 import { Direction, type MatrixClient, type MatrixEvent, type Room, type RoomMember } from "matrix-js-sdk";
 import { CALL_NOTIFICATION } from "../../model/callDuration.ts";
-import { HISTORY_SHARED } from "../../model/keyRepair.ts";
+import { HISTORY_SHARED, recipientOf } from "../../model/keyRepair.ts";
 import { parseLinkPreviews, type LinkPreview } from "../../model/linkPreview.ts";
 import { cleanName, isGuest, localpart } from "../../model/names.ts";
 import { isTelephone } from "../../model/telephones.ts";
@@ -64,11 +64,11 @@ function toItem(client: MatrixClient, room: Room, event: MatrixEvent): TimelineI
     // A phone cannot encrypt its notice. The client shows its own text, so that no warning is needed.
     if (type === "m.room.message" && isTelephone(sender))
         return lineOf(room, event, sender, eventId, { kind: "phoned" });
-    if (type === HISTORY_SHARED && typeof event.getContent().user_id === "string")
-        return lineOf(room, event, sender, eventId, {
-            kind: "shared",
-            target: personOf(room, event.getContent().user_id),
-        });
+    if (type === HISTORY_SHARED) {
+        const recipient = recipientOf(event.getContent());
+        if (!recipient || !room.hasEncryptionStateEvent()) return null;
+        return lineOf(room, event, sender, eventId, { kind: "shared", target: personOf(room, recipient) });
+    }
     const relation = event.getRelation()?.rel_type;
     if (relation === "m.replace" || relation === "m.annotation" || relation === "m.reference") return null;
     // Messages of ignored users are hidden; state events remain.

@@ -15,7 +15,7 @@ import { ReactionIndex } from "./reactionIndex.ts";
 import { type TimelineSource, RoomWindow, ThreadWindow } from "./timelineWindow.ts";
 import { logged, logFailure } from "../../model/failureLog.ts";
 import { isLargeRoom } from "../sdk/largeRooms.ts";
-import { isReaction } from "./latestEvents.ts";
+import { isMinor } from "./latestEvents.ts";
 
 export interface TimelineView {
     items: readonly TimelineItem[];
@@ -266,7 +266,7 @@ export class Timeline extends Store<TimelineView> {
 
     #onEvent(event: MatrixEvent): void {
         this.#indexReaction(event);
-        if (isReaction(event) || event.isState()) return this.#scheduleCrowdUpdate();
+        if (isMinor(event) || event.isState()) return this.#scheduleCrowdUpdate();
 
         const relation = event.getRelation();
         if (relation?.rel_type === "m.thread") this.#items.delete(String(relation.event_id));
@@ -342,7 +342,7 @@ export class Timeline extends Store<TimelineView> {
     ): TimelineItem[] {
         for (const event of events) this.#indexReaction(event);
         const isOwnMessage = (event: MatrixEvent): boolean =>
-            event.getSender() === me && !event.isState() && !isReaction(event);
+            event.getSender() === me && !event.isState() && !isMinor(event);
         const readers = readerships(room, events, this.reports, isOwnMessage);
         const items: TimelineItem[] = [];
         const life = roomLifetime(room);

@@ -2,7 +2,7 @@
 import { Direction, Method, type IEvent, type MatrixClient, type MatrixEvent, type Room } from "matrix-js-sdk";
 import { networkFetch } from "../network.ts";
 import { logged } from "../../model/failureLog.ts";
-import { isReaction } from "./latestEvents.ts";
+import { isMinor } from "./latestEvents.ts";
 import { without } from "./historyPages.ts";
 import { isLargeRoom } from "../sdk/largeRooms.ts";
 
@@ -31,8 +31,8 @@ const EVENTS_PER_PAGE = 100;
 /** The maximum number of loaded events. About 30 are visible at once. */
 export const EVENTS_MAX = 900;
 const EVENTS_AFTER_TRIM = 600;
-/** Reactions have no rows, and those of a crowd must not push their message out. */
-const REACTION_WEIGHT = 1 / 16;
+/** Minor events take hardly any rows, and those of a crowd must not push their message out. */
+const MINOR_WEIGHT = 1 / 16;
 
 export class RoomWindow implements TimelineSource {
     #pages: Page[] = [];
@@ -221,7 +221,7 @@ export class RoomWindow implements TimelineSource {
 }
 
 function weightOf({ events }: Page): number {
-    return events.reduce((sum, event) => sum + (isReaction(event) ? REACTION_WEIGHT : 1), 0);
+    return events.reduce((sum, event) => sum + (isMinor(event) ? MINOR_WEIGHT : 1), 0);
 }
 
 function firstOf(events: readonly MatrixEvent[]): MatrixEvent | undefined {

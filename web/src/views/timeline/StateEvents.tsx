@@ -9,6 +9,8 @@ import { useTranslation } from "../useTranslation.ts";
 import { Trans } from "../Trans.tsx";
 
 const SHOWN_MAX = 3;
+/** The lines about passed keys stand out, unless a crowd has received them. */
+const RECIPIENTS_MAX = 5;
 
 const WORDS: Record<StateEventItem["change"]["kind"], TranslationKey> = {
     joined: "timeline.joined",
@@ -70,12 +72,12 @@ export function StateEvents({ items }: { items: readonly StateEventItem[] }) {
     const t = useTranslation();
     const [open, setOpen] = useState(false);
     // Several members can pass keys on to the same person at once.
-    const shared = new Map(items.map((item) => [item.change.kind === "shared" && item.change.target.id, item]));
+    const shared = new Map(
+        items.flatMap((item) => (item.change.kind === "shared" ? [[item.change.target.id, item] as const] : [])),
+    );
+    const fewShared = new Set(shared.size > RECIPIENTS_MAX ? [] : shared.values());
     const calls = items.filter(
-        (item) =>
-            item.change.kind === "called" ||
-            item.change.kind === "phoned" ||
-            (item.change.kind === "shared" && shared.get(item.change.target.id) === item),
+        (item) => item.change.kind === "called" || item.change.kind === "phoned" || fewShared.has(item),
     );
     const count = items.length - calls.length;
     const isFolded = count > SHOWN_MAX && !open;

@@ -6,7 +6,7 @@ import {
     type MatrixEvent,
     type Room,
 } from "matrix-js-sdk";
-import { decide, GAPS_MAX, isGap, WRITTEN_AFTER, type Gap } from "../../../model/keyRepair.ts";
+import { decide, GAPS_MAX, isGap, needsNotice, WRITTEN_AFTER, type Case, type Gap } from "../../../model/keyRepair.ts";
 import { advanceSessionKey, messageIndex } from "../../../model/megolm.ts";
 import { cleanName, localpart } from "../../../model/names.ts";
 import { serverOf } from "../../../model/sites.ts";
@@ -191,7 +191,7 @@ export class KeyRequests extends Store<number> {
                     this.#undecrypted.set(event, (this.#undecrypted.get(event) ?? new Set()).add(received));
                     continue;
                 }
-                let verdict = decide({
+                const facts: Case = {
                     isWelcomed,
                     hasClass: hasClass(room),
                     message: events[event.getId()!],
@@ -200,9 +200,12 @@ export class KeyRequests extends Store<number> {
                     isAuthor: event.getSender() === this.client.getUserId(),
                     hasFirstIdentity,
                     consent,
-                });
-                if (verdict === "pass") announced ??= this.announcements.add(roomId, userId, identity.masterKey);
-                if (verdict === "pass" && !(await announced) && !consent) verdict = "ask";
+                };
+                let verdict = decide(facts);
+                if (verdict === "pass" && needsNotice(facts, room?.getJoinedMemberCount() ?? 0)) {
+                    announced ??= this.announcements.add(roomId, userId, identity.masterKey);
+                    if (!(await announced) && !consent) verdict = "ask";
+                }
                 if (verdict === "pass") passed.push(event);
                 else if (verdict !== "decline") rooms[verdict].add(roomId);
                 refusals[event.getId()!] = verdict === "decline" ? "declined" : "needs-consent";

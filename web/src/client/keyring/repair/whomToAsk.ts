@@ -86,11 +86,14 @@ export class Helpers {
     }
 }
 
-/** The members whose read receipts cover a message of the room's own timeline, and who therefore probably have its key. */
+/**
+ * The members whose read receipts cover a message, and who therefore probably have its key. For an older message, or one
+ * in a thread, all recent readers count: they have at least signed in.
+ */
 function readersOf(room: Room, eventId: string): Set<string> {
     const events = room.getLiveTimeline().getEvents();
     const position = events.findIndex((event) => event.getId() === eventId);
-    const later = position === -1 ? [] : events.slice(position);
+    const later = events.slice(Math.max(position, 0));
     const laterIds = new Set(later.map((event) => event.getId()));
 
     // The SDK makes up a receipt for the sender of each event, even of a join.
