@@ -115,9 +115,10 @@ export const tests = {
         await author.waitForSelector(`.mark[title*="${CROWD + 1}"]`, { state: "attached" });
         await look(reader, "crowd-reader");
 
-        const forEachMember = (line) =>
-            line.includes(`${room}/members`) || /\/v1\/people|\/keys\/query .*@member100:/.test(line);
+        const forEachMember = (line) => line.includes(`${room}/members`) || /\/keys\/query .*@member100:/.test(line);
         assert.deepEqual(asked.filter(forEachMember), []);
+        const lists = asked.filter((line) => line.includes("/v1/people"));
+        assert.equal(lists.length, 1, "the colleagues are loaded once, for the emergency folder");
         assert.equal(await reader.locator(".shield").count(), 0);
     },
 
