@@ -105,7 +105,9 @@ check("an invalid configuration is refused", changed is None and "max_connection
 machines = [first, Machine(2), Machine(3)]
 output, changed = play(machines, "-v")
 check("it becomes a cluster of three, and no token is shown", changed and "--token" not in output, output)
-check("any machine can fail", json.loads(first.run("alphorn cluster status --json"))["any_machine_can_fail"])
+# While somebody writes, a replica can be a record behind at any moment.
+is_safe = wait_for("complete replicas", lambda: json.loads(first.run("alphorn cluster status --json"))["any_machine_can_fail"])
+check("any machine can fail", is_safe)
 writer.urls = [machine.url for machine in machines]
 writer.finish()
 output, changed = play(machines)
