@@ -76,7 +76,7 @@ async fn a_rehearsal_leaves_out_the_cloud_and_a_real_alert_does_not() {
 
 #[tokio::test]
 async fn an_accepted_gap_is_never_shown_as_good() {
-    let server = Server::start().await;
+    let server = Server::builder().standalone().start().await;
     let (root, anna) = (administrator(&server).await, server.register("anna").await);
     let (path, body) = (
         format!("{CHECKS}/acceptance"),

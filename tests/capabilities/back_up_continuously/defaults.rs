@@ -66,7 +66,8 @@ async fn an_administrator_starts_backups_that_are_rehearsed_and_restored_with_th
 
 #[tokio::test]
 async fn one_command_starts_backups_and_a_mistyped_one_writes_nothing() {
-    let (server, folder) = (Server::start().await, tempfile::tempdir().unwrap());
+    let server = Server::builder().standalone().start().await;
+    let folder = tempfile::tempdir().unwrap();
     let backup = |words: &str| {
         let mut command = Command::new(server.binary());
         command.arg("backup").args(words.split(' ')).arg("--config").arg(server.config_file());
