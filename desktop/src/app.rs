@@ -59,10 +59,6 @@ pub struct App {
     last_tick: SystemTime,
 }
 
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
 fn encode(text: &str) -> String {
     text.bytes()
         .map(
@@ -358,8 +354,8 @@ impl App {
             self.model.notice = Some((self.model.texts.not_saved, error.to_string()));
             return;
         }
-        let secret = hex(&bytes);
-        let hash = hex(&Sha256::digest(&secret));
+        let secret = hex::encode(bytes);
+        let hash = hex::encode(Sha256::digest(&secret));
         let name = std::env::var("COMPUTERNAME")
             .or_else(|_| std::fs::read_to_string("/proc/sys/kernel/hostname"))
             .unwrap_or_default();

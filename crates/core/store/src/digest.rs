@@ -1,6 +1,7 @@
 //! The digest of the log, which shows whether a node's copy matches the cluster's log.
 
 use alphorn_model::{Digest, Seq};
+use hex::FromHex as _;
 use rusqlite::Connection;
 use sha2::{Digest as _, Sha256};
 
@@ -52,22 +53,6 @@ fn walk(connection: &Connection, after: Seq, mut progress: impl FnMut(Seq)) -> R
 pub(crate) fn stored_digest(connection: &Connection) -> Result<Digest> {
     let stored = Reader::new(connection, None).meta(DIGEST)?;
     stored
-        .and_then(|text| decode_hex(&text))
+        .and_then(|text| Digest::from_hex(text).ok())
         .map_or_else(|| Ok(walk(connection, Horizon::read(connection)?.seq, drop)?.digest), Ok)
-}
-
-/// Returns a digest as hexadecimal text.
-pub(crate) fn encode_hex(digest: &Digest) -> String {
-    hex::encode(digest)
-}
-
-fn decode_hex(text: &str) -> Option<Digest> {
-    let mut digest = Digest::default();
-    if text.len() != digest.len() * 2 {
-        return None;
-    }
-    for (index, byte) in digest.iter_mut().enumerate() {
-        *byte = u8::from_str_radix(text.get(index * 2..index * 2 + 2)?, 16).ok()?;
-    }
-    Some(digest)
 }

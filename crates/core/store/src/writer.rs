@@ -23,7 +23,7 @@ use crate::{
     body::BodyFormat,
     cache::Caches,
     connection::{execute_cached, truncate_wal},
-    digest::{DIGEST, chain, encode_hex, stored_digest},
+    digest::{DIGEST, chain, stored_digest},
     initial_load::InitialLoad,
     rebuild::rebuild,
     schema::{self, WriteMode},
@@ -244,7 +244,7 @@ impl Writer {
         }
         self.connection
             .prepare_cached("INSERT OR REPLACE INTO meta VALUES (?1, ?2)")?
-            .execute((DIGEST, encode_hex(&open.digest)))?;
+            .execute((DIGEST, hex::encode(open.digest)))?;
         execute_cached(&self.connection, "COMMIT")?;
         self.applied = open.last;
         self.digest = Some(open.digest);

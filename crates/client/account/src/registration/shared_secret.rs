@@ -94,25 +94,5 @@ fn is_valid_mac(secret: &str, body: &Body) -> bool {
         mac.update(b"\0");
         mac.update(kind.as_bytes());
     }
-    decode_hex(&body.mac).is_some_and(|mac_bytes| mac.verify_slice(&mac_bytes).is_ok())
-}
-
-fn decode_hex(text: &str) -> Option<Vec<u8>> {
-    let digits: Option<Vec<u8>> =
-        text.chars().map(|c| c.to_digit(16).and_then(|digit| u8::try_from(digit).ok())).collect();
-    let digits = digits.filter(|digits| digits.len() % 2 == 0)?;
-    Some(digits.chunks_exact(2).map(|pair| pair.iter().fold(0, |byte, digit| byte << 4 | digit)).collect())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::decode_hex;
-
-    #[test]
-    fn hex_is_read_strictly() {
-        assert_eq!(decode_hex("00ffA5"), Some(vec![0, 255, 0xa5]));
-        assert_eq!(decode_hex("0"), None);
-        assert_eq!(decode_hex("zz"), None);
-        assert_eq!(decode_hex("é1"), None);
-    }
+    hex::decode(&body.mac).is_ok_and(|mac_bytes| mac.verify_slice(&mac_bytes).is_ok())
 }

@@ -13,7 +13,7 @@ use crate::{
     body::Body,
     connection::open_reader,
     damage::check_table,
-    digest::{DIGEST, encode_hex},
+    digest::DIGEST,
     horizon::{Horizon, chain_hash},
     reader::decode,
     rebuild::{derive_tables, mark_layout},
@@ -208,7 +208,7 @@ fn read_log(
         return damaged("a record in the compacted part of the log is missing or damaged");
     }
     let of_cluster = Reader::new(connection, None).meta(DIGEST)?;
-    if of_cluster.as_ref().is_some_and(|stored| *stored != encode_hex(&horizon.digest)) {
+    if of_cluster.as_ref().is_some_and(|stored| *stored != hex::encode(horizon.digest)) {
         return damaged("the log differs from the cluster's log");
     }
     // Another node may have backed up its damaged copy.

@@ -156,10 +156,8 @@ impl Row {
     pub(super) fn json(&self, column: &str) -> Option<RawJson> {
         let value = self.0.get(column).filter(|value| !value.is_null())?;
         let Some(text) = value.as_str() else { return RawJson::of(value).ok() };
-        let Some(hex) = text.strip_prefix("\\x") else { return RawJson::from_text(text.to_owned()).ok() };
-        let byte = |at: usize| u8::from_str_radix(hex.get(at..at + 2)?, 16).ok();
-        let bytes: Option<Vec<u8>> = (0..hex.len()).step_by(2).map(byte).collect();
-        RawJson::from_text(String::from_utf8(bytes?).ok()?).ok()
+        let Some(digits) = text.strip_prefix("\\x") else { return RawJson::from_text(text.to_owned()).ok() };
+        RawJson::from_text(String::from_utf8(hex::decode(digits).ok()?).ok()?).ok()
     }
 
     /// Like [`Row::json`], parsed; null if it is missing.
