@@ -73,12 +73,21 @@ impl Connection {
         Ok(bytes.first().is_some_and(|byte| HANDSHAKE_STARTS.contains(byte)))
     }
 
-    /// Drops what has arrived in plain text, so that it cannot pass for encrypted. After an error, the connection is closed.
+    /// Drops what has arrived in plain text, so that it cannot pass for encrypted. After an error, the connection is useless.
     pub(super) async fn encrypt(&mut self, acceptor: &TlsAcceptor) -> io::Result<()> {
         let plain = std::mem::replace(&mut self.stream, BufReader::new(Box::new(tokio::io::empty())));
-        let encrypted = timeout(READ_TIMEOUT, acceptor.accept(plain.into_inner())).await??;
-        *self = Self { stream: BufReader::new(Box::new(encrypted)), is_encrypted: true };
-        Ok(())
+
+        match timeout(READ_TIMEOUT, acceptor.accept(plain.into_inner()).into_fallible()).await? {
+            Ok(encrypted) => {
+                *self = Self { stream: BufReader::new(Box::new(encrypted)), is_encrypted: true };
+                Ok(())
+            }
+            // It stays open until the failure is noted, because the sender may be back as soon as it closes.
+            Err((error, plain)) => {
+                self.stream = BufReader::new(plain);
+                Err(error)
+            }
+        }
     }
 
     pub(super) async fn close(mut self, last_reply: &str) {
