@@ -26,9 +26,14 @@ spec:
               refuse() { echo "The cluster cannot spare a pod: $1."; exit 1; }
               # Some builds of BusyBox crash with the timeout option of wget.
               get() { timeout 10 wget -q -O - "$1"; }
+              # By default, Kubernetes' DNS returns the old address of a replaced pod for 30 seconds.
+              deadline=$(($(date +%s) + 35))
               for pod in 1 2 3; do
                 url=http://{{ include "alphorn.name" . }}-$pod.{{ include "alphorn.domain" . }}
-                get "$url:8222/healthz" >/dev/null || refuse "$url:8222/healthz fails"
+                until get "$url:8222/healthz" >/dev/null; do
+                  [ "$(date +%s)" -lt "$deadline" ] || refuse "$url:8222/healthz fails"
+                  sleep 1
+                done
                 # A log server with a new disk is healthy, but stays empty until its old name is removed.
                 get "$url:8222/jsz" | grep -q '"streams": *[1-9]' || refuse "pod $pod has no replica of the log"
                 get "$url:8008/ready" >/dev/null || refuse "$url:8008/ready fails"
