@@ -7,6 +7,7 @@ import os
 import re
 import shlex
 import shutil
+import signal
 import subprocess
 import tarfile
 import tempfile
@@ -151,6 +152,18 @@ check("keys and bundles leave the pod through the sidecar", {"./support.zip", ".
 
 hook = Pod("hook", OBJECTS["Job-check"]["spec"]["template"]["spec"], 8)
 wait_for("the hook allows an upgrade", lambda: hook.start("check").wait() == 0)
+
+first_node, last_log_server = pods[0].processes["alphorn"], pods[2].processes["log-server"]
+last_log_server.send_signal(signal.SIGSTOP)
+waiting = hook.start("check")
+time.sleep(12)
+first_node.send_signal(signal.SIGSTOP)
+last_log_server.send_signal(signal.SIGCONT)
+check("the hook notices a pod that fails while it waits for another", waiting.wait() != 0)
+check("its log names that pod", "alphorn-1." in (FOLDER / "hook-check.log").read_text().splitlines()[-1])
+first_node.send_signal(signal.SIGCONT)
+wait_for("the hook allows an upgrade", lambda: hook.start("check").wait() == 0)
+
 writer = Writer([pod.url for pod in pods])
 for position in (2, 1, 0):
     pods[position].delete()

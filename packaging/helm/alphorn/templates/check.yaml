@@ -23,20 +23,25 @@ spec:
             - sh
             - -c
             - |
-              refuse() { echo "The cluster cannot spare a pod: $1."; exit 1; }
               # Some builds of BusyBox crash with the timeout option of wget.
               get() { timeout 10 wget -q -O - "$1"; }
-              # By default, Kubernetes' DNS returns the old address of a replaced pod for 30 seconds.
-              deadline=$(($(date +%s) + 35))
-              for pod in 1 2 3; do
-                url=http://{{ include "alphorn.name" . }}-$pod.{{ include "alphorn.domain" . }}
-                until get "$url:8222/healthz" >/dev/null; do
-                  [ "$(date +%s)" -lt "$deadline" ] || refuse "$url:8222/healthz fails"
-                  sleep 1
+              fail() { echo "$1"; exit 1; }
+              check_all() {
+                for pod in 1 2 3; do
+                  url=http://{{ include "alphorn.name" . }}-$pod.{{ include "alphorn.domain" . }}
+                  get "$url:8222/healthz" >/dev/null || fail "$url:8222/healthz fails"
+                  # A log server with a new disk is healthy, but stays empty until its old name is removed.
+                  get "$url:8222/jsz" | grep -q '"streams": *[1-9]' || fail "pod $pod has no replica of the log"
+                  get "$url:8008/ready" >/dev/null || fail "$url:8008/ready fails"
                 done
-                # A log server with a new disk is healthy, but stays empty until its old name is removed.
-                get "$url:8222/jsz" | grep -q '"streams": *[1-9]' || refuse "pod $pod has no replica of the log"
-                get "$url:8008/ready" >/dev/null || refuse "$url:8008/ready fails"
+              }
+
+              # By default, Kubernetes' DNS returns the old address of a replaced pod for 30 seconds. Another pod may fail
+              # meanwhile, so each attempt checks all of them.
+              deadline=$(($(date +%s) + 35))
+              until problem=$(check_all); do
+                [ "$(date +%s)" -lt "$deadline" ] || fail "The cluster cannot spare a pod: $problem."
+                sleep 1
               done
           resources: { requests: { cpu: 10m, memory: 16Mi }, limits: { memory: 64Mi } }
           {{- include "alphorn.container" . | nindent 10 }}
