@@ -68,16 +68,26 @@ function Line({ item }: { item: StateEventItem }) {
     );
 }
 
+/** The lines about passed keys that are never folded: one for each recipient, or none if they are a crowd. */
+function prominentNotices(items: readonly StateEventItem[]): Set<StateEventItem> {
+    const notices = items.flatMap((item) =>
+        item.change.kind === "shared" ? [{ item, from: item.sender.id, to: item.change.target.id }] : [],
+    );
+    const byRecipient = new Map(notices.map(({ item, to }) => [to, item]));
+
+    // A recipient must not be able to hide their own line by making up others.
+    const credible = notices.filter(({ from, to }) => from === to || !byRecipient.has(from));
+    const isCrowd = new Set(credible.map(({ to }) => to)).size > RECIPIENTS_MAX;
+
+    return new Set(isCrowd ? [] : byRecipient.values());
+}
+
 export function StateEvents({ items }: { items: readonly StateEventItem[] }) {
     const t = useTranslation();
     const [open, setOpen] = useState(false);
-    // Several members can pass keys on to the same person at once.
-    const shared = new Map(
-        items.flatMap((item) => (item.change.kind === "shared" ? [[item.change.target.id, item] as const] : [])),
-    );
-    const fewShared = new Set(shared.size > RECIPIENTS_MAX ? [] : shared.values());
+    const notices = prominentNotices(items);
     const calls = items.filter(
-        (item) => item.change.kind === "called" || item.change.kind === "phoned" || fewShared.has(item),
+        (item) => item.change.kind === "called" || item.change.kind === "phoned" || notices.has(item),
     );
     const count = items.length - calls.length;
     const isFolded = count > SHOWN_MAX && !open;

@@ -5,6 +5,9 @@ import { expect, test } from "vitest";
 import { eventToItem } from "../src/client/timeline/eventToItem.ts";
 import { latestEvents } from "../src/client/timeline/latestEvents.ts";
 import { type Case, HISTORY_SHARED, needsNotice } from "../src/model/keyRepair.ts";
+import type { StateEventItem } from "../src/model/timeline.ts";
+import { StateEvents } from "../src/views/timeline/StateEvents.tsx";
+import { render } from "./render.tsx";
 
 const eventOf = (type: string, content: Record<string, unknown>, more = {}) =>
     new MatrixEvent({ type, content, event_id: "$e", sender: "@eve:localhost", room_id: "!r:localhost", ...more });
@@ -41,4 +44,18 @@ test.each([
     if (isEncrypted) room.currentState.setStateEvents([eventOf("m.room.encryption", {}, { state_key: "" })]);
 
     expect(eventToItem(client, room, eventOf(HISTORY_SHARED, { user_id: userId })) !== null).toBe(isShown);
+});
+
+test.each([
+    ["a colleague", "anna", false],
+    ["the recipient", "gina", true],
+])("the line about a recipient, among notices for five others from %s", async (_, sender, isShown) => {
+    const person = (name: string) => ({ id: `@${name}:localhost`, name, avatar: null });
+    const notice = (from: string, to: string) =>
+        ({ key: to, sender: person(from), change: { kind: "shared", target: person(to) } }) as StateEventItem;
+    const items = [notice("beat", "gina"), ...["a", "b", "c", "d", "e"].map((name) => notice(sender, name))];
+
+    const { page } = await render(<StateEvents items={items} />);
+
+    expect(page.querySelector(".sys > span") !== null).toBe(isShown);
 });
