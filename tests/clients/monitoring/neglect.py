@@ -232,8 +232,9 @@ def little_memory():
     server, group = Server(FOLDER, "small"), FOLDER / "cgroup"
     group.mkdir()
     server.prefix = ["unshare", "--mount", "--cgroup", "sh", "-c", f'mount --bind {group} /sys/fs/cgroup && exec "$@"', "sh"]
-    pages = Path(f"/proc/{server.start().process.pid}/statm").read_text().split()[1]
-    (group / "memory.max").write_text(str(int(pages) * os.sysconf("SC_PAGESIZE")))
+    # The pages of files do not count, because the kernel can reclaim them from an idle server.
+    resident, of_files = Path(f"/proc/{server.start().process.pid}/statm").read_text().split()[1:3]
+    (group / "memory.max").write_text(str((int(resident) - int(of_files)) * os.sysconf("SC_PAGESIZE")))
     return [server], ["MemoryHigh"]
 
 
