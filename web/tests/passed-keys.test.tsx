@@ -4,6 +4,7 @@ import { createClient, MatrixEvent, Room } from "matrix-js-sdk";
 import { expect, test } from "vitest";
 import { eventToItem } from "../src/client/timeline/eventToItem.ts";
 import { latestEvents } from "../src/client/timeline/latestEvents.ts";
+import { language } from "../src/i18n/i18n.ts";
 import { type Case, HISTORY_SHARED, needsNotice } from "../src/model/keyRepair.ts";
 import type { StateEventItem } from "../src/model/timeline.ts";
 import { StateEvents } from "../src/views/timeline/StateEvents.tsx";
@@ -46,16 +47,34 @@ test.each([
     expect(eventToItem(client, room, eventOf(HISTORY_SHARED, { user_id: userId })) !== null).toBe(isShown);
 });
 
-test.each([
-    ["a colleague", "anna", false],
-    ["the recipient", "gina", true],
-])("the line about a recipient, among notices for five others from %s", async (_, sender, isShown) => {
-    const person = (name: string) => ({ id: `@${name}:localhost`, name, avatar: null });
-    const notice = (from: string, to: string) =>
-        ({ key: to, sender: person(from), change: { kind: "shared", target: person(to) } }) as StateEventItem;
-    const items = [notice("beat", "gina"), ...["a", "b", "c", "d", "e"].map((name) => notice(sender, name))];
+const passed = (from: string, recipients: string[]) => recipients.map((to) => ({ from, to }));
+const others = (count: number) => Array.from({ length: count }, (_, index) => `other${index}`);
 
+test.each([
+    ["five recipients", passed("anna", others(5)), others(5)],
+    ["six recipients", [...passed("beat", ["gina"]), ...passed("anna", others(5))], []],
+    ["a recipient who names five others", [...passed("beat", ["gina"]), ...passed("gina", others(5))], ["gina"]],
+    [
+        "a recipient who also names the colleague",
+        [...passed("beat", ["gina"]), ...passed("gina", ["beat", ...others(5)])],
+        ["gina"],
+    ],
+    ["a member who names herself and a crowd", passed("gina", ["gina", ...others(200)]), ["gina"]],
+    ["a recipient within a real crowd", [...passed("beat", ["gina", ...others(5)]), ...passed("gina", ["x"])], []],
+])("the lines that are never folded: %s", async (_, notices, expected) => {
+    const person = (name: string) => ({ id: `@${name}:localhost`, name, avatar: null });
+    const items = notices.map(
+        ({ from, to }) =>
+            ({
+                key: `${from} ${to}`,
+                sender: person(from),
+                change: { kind: "shared", target: person(to) },
+            }) as StateEventItem,
+    );
+
+    await language.use("en");
     const { page } = await render(<StateEvents items={items} />);
 
-    expect(page.querySelector(".sys > span") !== null).toBe(isShown);
+    const lines = [...page.querySelectorAll(".sys > span")].map((line) => line.textContent);
+    expect(lines).toEqual(expected.map((name) => expect.stringContaining(name)));
 });

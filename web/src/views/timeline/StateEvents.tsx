@@ -68,18 +68,27 @@ function Line({ item }: { item: StateEventItem }) {
     );
 }
 
-/** The lines about passed keys that are never folded: one for each recipient, or none if they are a crowd. */
+/**
+ * The lines about passed keys that are never folded: one for each recipient who is not part of a crowd. People whom
+ * only that recipient names do not count, or anybody could hide their own line by making up others.
+ */
 function prominentNotices(items: readonly StateEventItem[]): Set<StateEventItem> {
-    const notices = items.flatMap((item) =>
-        item.change.kind === "shared" ? [{ item, from: item.sender.id, to: item.change.target.id }] : [],
-    );
-    const byRecipient = new Map(notices.map(({ item, to }) => [to, item]));
+    const recipients = new Map<string, { item: StateEventItem; hasOneSender: boolean }>();
+    for (const item of items) {
+        if (item.change.kind !== "shared") continue;
+        const earlier = recipients.get(item.change.target.id);
+        const hasOneSender = !earlier || (earlier.hasOneSender && earlier.item.sender.id === item.sender.id);
+        recipients.set(item.change.target.id, { item, hasOneSender });
+    }
 
-    // A recipient must not be able to hide their own line by making up others.
-    const credible = notices.filter(({ from, to }) => from === to || !byRecipient.has(from));
-    const isCrowd = new Set(credible.map(({ to }) => to)).size > RECIPIENTS_MAX;
+    const namedOnlyBy = new Map<string, number>();
+    for (const [id, { item, hasOneSender }] of recipients) {
+        const sender = item.sender.id;
+        if (hasOneSender && sender !== id) namedOnlyBy.set(sender, (namedOnlyBy.get(sender) ?? 0) + 1);
+    }
 
-    return new Set(isCrowd ? [] : byRecipient.values());
+    const isInCrowd = (id: string): boolean => recipients.size - (namedOnlyBy.get(id) ?? 0) > RECIPIENTS_MAX;
+    return new Set([...recipients].flatMap(([id, { item }]) => (isInCrowd(id) ? [] : [item])));
 }
 
 export function StateEvents({ items }: { items: readonly StateEventItem[] }) {
