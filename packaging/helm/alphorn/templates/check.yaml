@@ -37,9 +37,9 @@ spec:
               }
 
               # By default, Kubernetes' DNS returns the old address of a replaced pod for 30 seconds. Another pod may fail
-              # meanwhile, so each attempt checks all of them.
+              # meanwhile, so all of them must pass twice in a row.
               deadline=$(($(date +%s) + 35))
-              until problem=$(check_all); do
+              until problem=$(check_all && check_all); do
                 [ "$(date +%s)" -lt "$deadline" ] || fail "The cluster cannot spare a pod: $problem."
                 sleep 1
               done
