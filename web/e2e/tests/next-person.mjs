@@ -31,6 +31,9 @@ function keptIn(page) {
     });
 }
 
+/** Whether the text names Anna. Keys and ciphertexts are left out, because random Base64 can spell any short name. */
+const namesAnna = (text) => /[Aa]nna/.test(text.replace(/[A-Za-z0-9+/]{32,}/g, ""));
+
 export const tests = {
     "the next user of a device sees nothing of the previous one": async ({ server, browser }) => {
         const anna = await server.person("anna", { shown: "Anna Meier" });
@@ -51,7 +54,7 @@ export const tests = {
         await signIn(page, bruno);
         await page.waitForTimeout(2_000);
         const kept = await keptIn(page);
-        const found = kept.filter((one) => /anna|between us|half a thou/i.test(one));
+        const found = kept.filter((one) => namesAnna(one) || /between us|half a thou/i.test(one));
         if (found.length > 0)
             throw new Error(`of the first person there is still: ${found.map((one) => one.slice(0, 300)).join("\n")}`);
         await until("bruno is here", () => page.$('.rail [aria-label*="Bruno"], .rail .me'));
@@ -80,7 +83,7 @@ export const tests = {
         await second.waitForSelector('main.whole:has-text("another")');
         await first.close();
         await second.waitForSelector('input[name="password"]');
-        const left = (await keptIn(second)).filter((one) => /anna|alphorn-crypto|alphorn-kept/i.test(one));
+        const left = (await keptIn(second)).filter((one) => namesAnna(one) || /alphorn-crypto|alphorn-kept/.test(one));
         if (left.length > 0) throw new Error(`left: ${left.map((one) => one.slice(0, 300)).join("\n")}`);
     },
 
