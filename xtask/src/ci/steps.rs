@@ -56,6 +56,17 @@ impl Step {
     }
 }
 
+/// Runs the unit tests. The wrapper is not part of Cargo's fingerprints, so no dependency is compiled again.
+const UNIT_TESTS: &[&str] = &[
+    "test",
+    "--workspace",
+    "--locked",
+    "--lib",
+    "--bins",
+    "--no-fail-fast",
+    "--config=build.rustc-wrapper='xtask/unoptimised-tests'",
+];
+
 /// Runs the test programs in the folders `tests` of the packages.
 const PACKAGE_TESTS: &[&str] = &[
     "test",
@@ -107,7 +118,7 @@ pub(super) fn every() -> Vec<Step> {
         step("web-unit", false, Work::Web("unit")),
         // This step must run before the program is built, because the program contains the web client.
         step("web", false, Work::Web("check")),
-        cargo("unit", false, &["test", "--workspace", "--locked", "--lib", "--bins", "--no-fail-fast"]),
+        cargo("unit", false, UNIT_TESTS),
         background("examples", &["test", "--workspace", "--locked", "--doc"]),
         cargo("packages", false, PACKAGE_TESTS),
         cargo("programs", true, &["build", "--workspace", "--bins", "--examples", "--locked"]),
