@@ -1,6 +1,6 @@
 // The accounts and browser storage of released versions. tests/clients/web-upgrade/run builds their programs.
 import assert from "node:assert/strict";
-import { needing, program, run, Server, signIn, until } from "../harness.mjs";
+import { needing, offlineReady, program, run, Server, signIn, until } from "../harness.mjs";
 import { look } from "../look.mjs";
 import { accountData, arrive, computer, once, openWard, reads, ward, write } from "../shifts.mjs";
 import { createKey } from "./security.mjs";
@@ -70,12 +70,14 @@ async function keysOfBeforeTheKeyring(world) {
 
 async function sessionsOfTheLastRelease(world) {
     const { anna, beat } = await ward(world.server);
-    const [a, b] = [await arrive(world, anna), await arrive(world, beat)];
+    const [a, b] = [await arrive(world, anna, { serviceWorkers: "allow" }), await arrive(world, beat)];
     await write(a, "Before the upgrade");
     await reads(b, "Before the upgrade");
     await b.fill(".cmp textarea", "A draft");
     await b.waitForTimeout(1_000);
     await b.goto("about:blank");
+    // The new server lacks the files of the earlier client, so Anna's page loads them from its own copy.
+    await offlineReady(a);
     await upgrade(world.server);
 
     // Anna's page still runs the earlier client.
