@@ -49,18 +49,21 @@ test.each([
 
 const passed = (from: string, recipients: string[]) => recipients.map((to) => ({ from, to }));
 const others = (count: number) => Array.from({ length: count }, (_, index) => `other${index}`);
+const BEAT_TO_GINA = { from: "beat", to: "gina" };
 
 test.each([
-    ["five recipients", passed("anna", others(5)), others(5)],
+    ["five recipients", passed("anna", others(5)), passed("anna", others(5))],
     ["six recipients", [...passed("beat", ["gina"]), ...passed("anna", others(5))], []],
-    ["a recipient who names five others", [...passed("beat", ["gina"]), ...passed("gina", others(5))], ["gina"]],
-    [
-        "a recipient who also names the colleague",
-        [...passed("beat", ["gina"]), ...passed("gina", ["beat", ...others(5)])],
-        ["gina"],
-    ],
-    ["a member who names herself and a crowd", passed("gina", ["gina", ...others(200)]), ["gina"]],
+    ["a recipient who names five others", [BEAT_TO_GINA, ...passed("gina", others(5))], [BEAT_TO_GINA]],
+    ["a recipient who names the colleague", [BEAT_TO_GINA, ...passed("gina", ["beat", ...others(5)])], [BEAT_TO_GINA]],
+    ["a recipient who names herself", [BEAT_TO_GINA, ...passed("gina", ["gina", ...others(5)])], [BEAT_TO_GINA]],
+    ["a member who names herself and a crowd", passed("gina", ["gina", ...others(200)]), passed("gina", ["gina"])],
     ["a recipient within a real crowd", [...passed("beat", ["gina", ...others(5)]), ...passed("gina", ["x"])], []],
+    [
+        "a recipient who repeats a real crowd",
+        [...passed("beat", ["gina", ...others(5)]), ...passed("gina", others(5))],
+        [],
+    ],
 ])("the lines that are never folded: %s", async (_, notices, expected) => {
     const person = (name: string) => ({ id: `@${name}:localhost`, name, avatar: null });
     const items = notices.map(
@@ -76,5 +79,5 @@ test.each([
     const { page } = await render(<StateEvents items={items} />);
 
     const lines = [...page.querySelectorAll(".sys > span")].map((line) => line.textContent);
-    expect(lines).toEqual(expected.map((name) => expect.stringContaining(name)));
+    expect(lines).toEqual(expected.map(({ from, to }) => expect.stringMatching(`^${from} .* on to ${to}`)));
 });

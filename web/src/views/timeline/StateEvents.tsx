@@ -78,7 +78,9 @@ function prominentNotices(items: readonly StateEventItem[]): Set<StateEventItem>
         if (item.change.kind !== "shared") continue;
         const earlier = recipients.get(item.change.target.id);
         const hasOneSender = !earlier || (earlier.hasOneSender && earlier.item.sender.id === item.sender.id);
-        recipients.set(item.change.target.id, { item, hasOneSender });
+        // A recipient's own notice must not replace a colleague's.
+        const shown = earlier && item.sender.id === item.change.target.id ? earlier.item : item;
+        recipients.set(item.change.target.id, { item: shown, hasOneSender });
     }
 
     const namedOnlyBy = new Map<string, number>();
