@@ -64,7 +64,7 @@ const UNIT_TESTS: &[&str] = &[
     "--lib",
     "--bins",
     "--no-fail-fast",
-    "--config=build.rustc-wrapper='xtask/unoptimised-tests'",
+    "--config=xtask/unoptimised-tests/config.toml",
 ];
 
 /// Runs the test programs in the folders `tests` of the packages.
