@@ -27,7 +27,7 @@ impl Rooms<'_> {
         let room = self
             .create(
                 self.guide,
-                json!({ "name": "Tour", "room_alias_name": "tour", "topic": "Alphorn in five minutes" }),
+                json!({ "name": "Tour", "room_alias_name": "tour", "topic": "A short tour of Alphorn" }),
             )
             .await?;
         let tag = format!("{MATRIX}/user/{}/rooms/{}/tags/m.favourite", user_id(VISITOR), escape(&room));
