@@ -1,5 +1,6 @@
 /** Ranks rooms, users and commands by how well they match what was typed. */
-import { foldCase, type RoomSummary } from "./roomSummary.ts";
+import { foldCase } from "./folding.ts";
+import type { RoomSummary } from "./roomSummary.ts";
 
 /** 0: no match. Matches at the beginning of words score higher. */
 export function matchScore(name: string, typed: string): number {

@@ -1,4 +1,5 @@
 /** A room in the room list. */
+import { foldCase } from "./folding.ts";
 import type { Priority } from "./timeline.ts";
 
 export type Preview =
@@ -123,11 +124,6 @@ export function sectionsOf(rooms: readonly RoomSummary[]): ListRow[] {
         rows.push({ row: "room", room });
     }
     return rows;
-}
-
-/** Ignores case and accents: "zurich" finds "Zürich". */
-export function foldCase(text: string): string {
-    return text.normalize("NFD").replace(/\p{M}/gu, "").toLowerCase();
 }
 
 /** The number in the navigation. */

@@ -1,5 +1,5 @@
 /** The search index of decrypted messages, in memory. Pure. */
-import { foldCase } from "./roomSummary.ts";
+import { foldCase } from "./folding.ts";
 
 export type HitKind = "text" | "file" | "picture" | "voice" | "poll";
 

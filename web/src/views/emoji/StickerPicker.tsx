@@ -2,7 +2,7 @@
 import { useState } from "react";
 import { sendSticker } from "../../client/messages/stickers.ts";
 import type { ImagePack, PackImage } from "../../model/imagePacks.ts";
-import { foldCase } from "../../model/roomSummary.ts";
+import { foldCase } from "../../model/folding.ts";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
 import { showError } from "../showError.ts";

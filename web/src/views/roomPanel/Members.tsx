@@ -4,7 +4,7 @@ import { useDeferredValue, useMemo, useRef, useState } from "react";
 import { Virtualizer } from "virtua";
 import type { MembersStore } from "../../client/rooms/roomDetails.ts";
 import type { Member, RoomDetails } from "../../model/roomDetails.ts";
-import { foldCase } from "../../model/roomSummary.ts";
+import { foldCase } from "../../model/folding.ts";
 import { Button } from "../../design/Button.tsx";
 import { Name } from "../../design/Name.tsx";
 import { Segmented } from "../../design/Segmented.tsx";
