@@ -16,7 +16,7 @@ const ask = (index: MessageIndex, words: string, more = {}) =>
     index.find({ words, room: null, since: 0, limit: 10, ...more }).hits.map(({ id }) => id);
 
 test("words and quoted phrases", () => {
-    expect(searchWords('Fridge "Compressor of" frIdge «größe»')).toEqual(["fridge", "compressor of", "große"]);
+    expect(searchWords('Fridge "Compressor of" frIdge «größe»')).toEqual(["fridge", "compressor of", "grosse"]);
     expect(searchWords("   ")).toEqual([]);
 });
 

@@ -1,6 +1,6 @@
 /** The people of the organisation: what their profiles say about their work, and how they are searched. Pure. */
 import { cleanName, localpart } from "./names.ts";
-import { matchScore } from "./quickSwitcher.ts";
+import { scorerOf } from "./quickSwitcher.ts";
 import type { Presence } from "./roomDetails.ts";
 import { parseUserStatus, STATUS_FIELD, type UserStatus } from "./userStatus.ts";
 
@@ -85,12 +85,12 @@ export function personLine(person: Colleague, all: readonly Colleague[], server:
 /** Matches in names count more than those in roles and departments. Without a search, the order remains. */
 export function findColleagues(all: readonly Colleague[], typed: string): Colleague[] {
     if (typed.trim() === "") return [...all];
+    const scoreOf = scorerOf(typed);
     const ranked: { person: Colleague; score: number }[] = [];
     for (const person of all) {
-        const name = matchScore(person.name, typed);
-        const rest = matchScore(
+        const name = scoreOf(person.name);
+        const rest = scoreOf(
             `${person.name} ${localpart(person.id)} ${workLine(person)} ${person.phone} ${person.extension}`,
-            typed,
         );
         if (name + rest > 0) ranked.push({ person, score: 3 * name + rest });
     }

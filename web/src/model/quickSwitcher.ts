@@ -1,24 +1,37 @@
 /** Ranks rooms, users and commands by how well they match what was typed. */
-import { foldCase } from "./folding.ts";
+import { patternOf, spellingsOf, startPatternOf, typedWords } from "./folding.ts";
 import type { RoomSummary } from "./roomSummary.ts";
 
-/** 0: no match. Matches at the beginning of words score higher. */
-export function matchScore(name: string, typed: string): number {
-    // "mueller" also finds "Müller".
-    const transcribed = name.replace(/[äöü]/gi, "$&e");
-    return scoreWords(name, typed) || (transcribed === name ? 0 : scoreWords(transcribed, typed));
+interface TypedWord {
+    word: string;
+    anywhere: RegExp;
+    atStart: RegExp;
 }
 
-function scoreWords(name: string, typed: string): number {
-    const wanted = foldCase(typed).split(/\s+/).filter(Boolean);
-    if (wanted.length === 0) return 1;
-    const text = foldCase(name);
+/** Returns the function that scores a name. 0: no match. Matches at the beginning of words score higher. */
+export function scorerOf(typed: string): (name: string) => number {
+    const wanted = typedWords(typed).map((word) => ({
+        word,
+        anywhere: patternOf(word),
+        atStart: startPatternOf(word),
+    }));
+    if (wanted.length === 0) return () => 1;
+
+    const whole = patternOf(wanted.map(({ word }) => word).join(" "));
+    return (name) => Math.max(...spellingsOf(name).map((text) => scoreWords(text, wanted, whole)));
+}
+
+export function matchScore(name: string, typed: string): number {
+    return scorerOf(typed)(name);
+}
+
+function scoreWords(text: string, wanted: readonly TypedWord[], whole: RegExp): number {
     const words = text.split(/[\s\-_.,:/()]+/).filter(Boolean);
-    let score = text.startsWith(wanted[0]!) ? 4 : 0;
-    if (text === wanted.join(" ")) score += 8;
-    for (const word of wanted) {
-        if (words.some((one) => one.startsWith(word))) score += 3;
-        else if (text.includes(word)) score += 1;
+    let score = text.search(wanted[0]!.atStart) === 0 ? 4 : 0;
+    if (whole.exec(text)?.[0] === text) score += 8;
+    for (const { word, anywhere, atStart } of wanted) {
+        if (atStart.test(text)) score += 3;
+        else if (anywhere.test(text)) score += 1;
         else if (!initialsMatch(words, word)) return 0;
         else score += 2;
     }
@@ -35,9 +48,10 @@ function initialsMatch(words: readonly string[], typed: string): boolean {
 }
 
 export function rankRooms(rooms: readonly RoomSummary[], typed: string, most: number): RoomSummary[] {
+    const scoreOf = scorerOf(typed);
     return rooms
         .filter((room) => !room.isSpace && !room.isPhoneCall && room.membership === "join")
-        .map((room) => ({ room, score: matchScore(room.name, typed) }))
+        .map((room) => ({ room, score: scoreOf(room.name) }))
         .filter(({ score }) => score > 0)
         .sort((a, b) => b.score - a.score || b.room.lastAt - a.room.lastAt)
         .slice(0, most)

@@ -1,5 +1,5 @@
 /** A room in the room list. */
-import { foldCase } from "./folding.ts";
+import { matcherOf } from "./folding.ts";
 import type { Priority } from "./timeline.ts";
 
 export type Preview =
@@ -88,7 +88,7 @@ export function filterRooms(
     words: string,
     inside: ReadonlySet<string> | null = null,
 ): RoomSummary[] {
-    const wanted = foldCase(words).split(/\s+/).filter(Boolean);
+    const matches = matcherOf(words);
     const joined = new Set(rooms.map((room) => (room.membership === "join" ? room.id : "")));
     return rooms.filter((room) => {
         // The old room is hidden for members of the new one.
@@ -99,9 +99,7 @@ export function filterRooms(
         if (filter === "unread" && !isUnread(room) && room.membership !== "invite") return false;
         if (filter === "mentions" && room.mentions === 0) return false;
         if (filter === "people" && room.kind !== "person") return false;
-        if (wanted.length === 0) return true;
-        const name = foldCase(room.name);
-        return wanted.every((word) => name.includes(word));
+        return matches(room.name);
     });
 }
 

@@ -1,5 +1,5 @@
 /** The search index of decrypted messages, in memory. Pure. */
-import { foldCase } from "./folding.ts";
+import { foldCase, isSearchable, patternOf, spellingsOf, transcribeUmlauts } from "./folding.ts";
 
 export type HitKind = "text" | "file" | "picture" | "voice" | "poll";
 
@@ -41,7 +41,7 @@ export function searchWords(typed: string): string[] {
     const found: string[] = [];
     for (const [, quoted, plain] of typed.slice(0, 500).matchAll(/["“«„]([^"”»“]+)["”»“]|(\S+)/gu)) {
         const word = foldCase((quoted ?? plain ?? "").trim());
-        if (word && !found.includes(word)) found.push(word);
+        if (isSearchable(word) && !found.includes(word)) found.push(word);
     }
     return found.slice(0, WORDS_MAX);
 }
@@ -51,23 +51,33 @@ export interface TextPart {
     hit: boolean;
 }
 
-/** Splits a text at the matches, ignoring case and accents, and shortens it around the first one. */
-export function highlightedParts(text: string, words: readonly string[], around = 160): TextPart[] {
-    const chars = [...text.slice(0, TEXT_MAX)];
+/** Sets `marked` for the characters whose spelling matches one of the words. */
+function markMatches(spelled: readonly string[], words: readonly string[], marked: Uint8Array): void {
     // Maps each folded character to the original one.
     let folded = "";
     const from: number[] = [];
-    chars.forEach((char, index) => {
+    spelled.forEach((char, index) => {
         const one = foldCase(char);
         folded += one;
         for (let count = 0; count < one.length; count++) from.push(index);
     });
-    const marked = new Uint8Array(chars.length);
+
     for (const word of words) {
-        for (let at = folded.indexOf(word); at !== -1; at = folded.indexOf(word, at + word.length)) {
-            marked.fill(1, from[at]!, (from[at + word.length - 1] ?? from[at]!) + 1);
-        }
+        for (const { index, 0: match } of folded.matchAll(new RegExp(patternOf(word), "gu")))
+            marked.fill(1, from[index]!, from[index + match.length - 1]! + 1);
     }
+}
+
+/** Splits a text at the matches of `searchWords`, and shortens it around the first one. */
+export function highlightedParts(text: string, words: readonly string[], around = 160): TextPart[] {
+    const chars = [...text.slice(0, TEXT_MAX)];
+    const marked = new Uint8Array(chars.length);
+    markMatches(chars, words, marked);
+
+    // The dots of an umlaut can be a character of their own.
+    const transcribed = chars.map((char) => (char === "\u0308" ? "e" : transcribeUmlauts(char)));
+    if (transcribeUmlauts(text) !== text) markMatches(transcribed, words, marked);
+
     // Combining accents belong to the previous character.
     for (let index = 1; index < chars.length; index++)
         if (marked[index - 1] && /^\p{M}$/u.test(chars[index]!)) marked[index] = 1;
@@ -91,7 +101,7 @@ interface IndexedDoc {
     folded: string;
 }
 
-/** All messages are in memory, so that each search can check all of them. */
+/** All messages are in memory, so that each search can check all of them. Only the texts are stored, never their folded form. */
 export class MessageIndex {
     readonly #docs = new Map<string, IndexedDoc>();
     readonly #removed = new Set<string>();
@@ -119,7 +129,7 @@ export class MessageIndex {
         const at = before ? (doc.edit === 0 ? doc.at : before.at) : doc.at;
         const one = { ...later, at, text: later.text.slice(0, TEXT_MAX) };
         this.#chars += one.text.length - (before?.text.length ?? 0);
-        this.#docs.set(doc.id, { doc: one, folded: foldCase(one.text) });
+        this.#docs.set(doc.id, { doc: one, folded: spellingsOf(one.text).join("\n") });
         if (this.#docs.size > this.docsMax * 1.1 || this.#chars > this.charsMax * 1.1) this.#prune();
         return true;
     }
@@ -134,12 +144,12 @@ export class MessageIndex {
     }
 
     find({ words, room, since, limit }: SearchQuery): SearchResult {
-        const wanted = searchWords(words);
+        const wanted = searchWords(words).map(patternOf);
         if (wanted.length === 0) return { hits: [], total: 0 };
         const found: SearchDoc[] = [];
         for (const { doc, folded } of this.#docs.values()) {
             if ((room && doc.room !== room) || doc.at < since) continue;
-            if (wanted.every((word) => folded.includes(word))) found.push(doc);
+            if (wanted.every((pattern) => pattern.test(folded))) found.push(doc);
         }
         found.sort((a, b) => b.at - a.at);
         return { hits: found.slice(0, limit), total: found.length };

@@ -2,6 +2,7 @@
 import { logged } from "../../model/failureLog.ts";
 import type { AlphornClient } from "../client.ts";
 import { AlertsApi, type Schemas } from "./api.ts";
+import { foldCase } from "../../model/folding.ts";
 
 /** One search takes several requests, but a handover must show soon. */
 const REUSE_MS = 10_000;
@@ -11,12 +12,7 @@ const STEM_CHARS = 7;
 
 const lists = new WeakMap<AlphornClient, { at: number; list: Promise<Schemas["RotaList"] | null> }>();
 
-const wordsOf = (text: string): string[] =>
-    text
-        .normalize("NFD")
-        .replace(/\p{M}/gu, "")
-        .toLowerCase()
-        .match(/[\p{L}\p{N}]+/gu) ?? [];
+const wordsOf = (text: string): string[] => foldCase(text).match(/[\p{L}\p{N}\p{M}]+/gu) ?? [];
 
 /** `label` returns a text such as "On duty: Cardiology". */
 export async function findOnDuty(

@@ -30,6 +30,7 @@ import type { Timeline } from "../timeline/timeline.ts";
 import { logged } from "../../model/failureLog.ts";
 import { MemberNames } from "../rooms/memberNames.ts";
 import { ReadMarks } from "../timeline/readMarks.ts";
+import { foldCase, spellingsOf, startPatternOf } from "../../model/folding.ts";
 
 /** Only other clients use the marker `m.fully_read`, so it need not follow each message. */
 const FULLY_READ_DELAY_MS = 60_000;
@@ -286,19 +287,13 @@ export class Messages {
     searchMembers(roomId: string, typed: string, most: number): Person[] {
         const room = this.client.getRoom(roomId);
         if (!room) return [];
-        const wanted = fold(typed);
+        const wanted = startPatternOf(foldCase(typed));
         const found: { person: Person; rank: number }[] = [];
         for (const member of room.getJoinedMembers()) {
             if (member.userId === this.#me) continue;
-            const name = fold(cleanName(member.name, localpart(member.userId)));
-            const id = fold(localpart(member.userId));
-            const rank = name.startsWith(wanted)
-                ? 0
-                : name.split(/\s+/).some((word) => word.startsWith(wanted))
-                  ? 1
-                  : id.startsWith(wanted)
-                    ? 2
-                    : -1;
+            const id = localpart(member.userId);
+            const at = Math.max(...spellingsOf(cleanName(member.name, id)).map((name) => name.search(wanted)));
+            const rank = at >= 0 ? Math.min(at, 1) : foldCase(id).search(wanted) === 0 ? 2 : -1;
             if (rank >= 0) found.push({ person: personOf(room, member.userId), rank });
         }
         return found
@@ -361,8 +356,4 @@ export class Messages {
         const item = eventToItem(this.client, room, event);
         return item?.kind === "message" ? item : null;
     }
-}
-
-function fold(text: string): string {
-    return text.normalize("NFD").replace(/\p{M}/gu, "").toLowerCase();
 }

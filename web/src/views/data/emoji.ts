@@ -1,6 +1,7 @@
 /** Emoji with their names in the current language. The list is part of the client, and loaded on demand. */
 import type { Language } from "../../i18n/i18n.ts";
 import { logFailure } from "../../model/failureLog.ts";
+import { foldCase } from "../../model/folding.ts";
 
 export interface Emoji {
     text: string;
@@ -56,28 +57,30 @@ function parseEmoji(all: readonly Raw[], codes: Record<string, string | string[]
                 label: one.label,
                 group: one.group!,
                 order: one.order ?? 0,
-                words: plain([one.label, ...(one.tags ?? []), ...short].join(" ")),
-                short: short[0] ?? plain(one.label).replace(/\W+/g, "_"),
+                words: foldCase([one.label, ...(one.tags ?? []), ...short].join(" ")),
+                short: short[0] ?? foldCase(one.label).replace(/\W+/g, "_"),
             };
         })
         .sort((a, b) => a.order - b.order);
 }
 
-function plain(text: string): string {
-    return text.normalize("NFD").replace(/\p{M}/gu, "").toLowerCase();
-}
-
 /** Emoji whose name begins with the search term come first. */
 export function findEmoji(all: readonly Emoji[], typed: string, most: number): Emoji[] {
-    const wanted = plain(typed).replace(/_/g, " ").trim().split(/\s+/);
+    const wanted = foldCase(typed).replace(/_/g, " ").trim().split(/\s+/);
     if (wanted[0] === "") return [];
-    const code = plain(typed).replace(/\s/g, "_");
+    const code = foldCase(typed).replace(/\s/g, "_");
     const ranked: [number, Emoji][] = [];
     for (const one of all) {
         const words = one.words.split(/[\s_]+/);
         if (!wanted.every((part) => words.some((word) => word.startsWith(part)))) continue;
         ranked.push([
-            one.short === code ? 0 : one.short.startsWith(code) ? 1 : plain(one.label).startsWith(wanted[0]!) ? 2 : 3,
+            one.short === code
+                ? 0
+                : one.short.startsWith(code)
+                  ? 1
+                  : foldCase(one.label).startsWith(wanted[0]!)
+                    ? 2
+                    : 3,
             one,
         ]);
     }

@@ -2,7 +2,7 @@
 import { useState } from "react";
 import { sendSticker } from "../../client/messages/stickers.ts";
 import type { ImagePack, PackImage } from "../../model/imagePacks.ts";
-import { foldCase } from "../../model/folding.ts";
+import { matcherOf } from "../../model/folding.ts";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
 import { showError } from "../showError.ts";
@@ -25,11 +25,11 @@ export default function StickerPicker({ packs, place, onSent }: Props) {
     const t = useTranslation();
     const client = useClient();
     const [words, setWords] = useState("");
-    const wanted = foldCase(words.trim());
+    const matches = matcherOf(words);
     let left = STICKERS_SHOWN;
     const shown = packs
         .map((pack) => {
-            const found = pack.images.filter((image) => foldCase(`${image.name} ${image.shortcode}`).includes(wanted));
+            const found = pack.images.filter((image) => matches(`${image.name} ${image.shortcode}`));
             const images = found.slice(0, left);
             left -= images.length;
             return { ...pack, images };

@@ -4,7 +4,7 @@ import { useDeferredValue, useMemo, useRef, useState } from "react";
 import { Virtualizer } from "virtua";
 import type { MembersStore } from "../../client/rooms/roomDetails.ts";
 import type { Member, RoomDetails } from "../../model/roomDetails.ts";
-import { foldCase } from "../../model/folding.ts";
+import { matcherOf } from "../../model/folding.ts";
 import { Button } from "../../design/Button.tsx";
 import { Name } from "../../design/Name.tsx";
 import { Segmented } from "../../design/Segmented.tsx";
@@ -81,11 +81,8 @@ export function MembersPage({
         [members],
     );
     const found = useMemo(() => {
-        const wanted = foldCase(deferred).split(/\s+/).filter(Boolean);
-        return members.filter(
-            (one) =>
-                one.membership === shown && wanted.every((word) => foldCase(`${one.name} ${one.id}`).includes(word)),
-        );
+        const matches = matcherOf(deferred);
+        return members.filter((one) => one.membership === shown && matches(`${one.name} ${one.id}`));
     }, [members, deferred, shown]);
     return (
         <div className="members">

@@ -1,6 +1,7 @@
 /** Reads the text and the notes of a PDF's page, and searches them. */
 import type { PDFPageProxy } from "pdfjs-dist";
 import { logged } from "../../model/failureLog.ts";
+import { foldCase } from "../../model/folding.ts";
 
 /** In fractions of the page. */
 export interface Area {
@@ -87,12 +88,8 @@ export async function readPage(page: PDFPageProxy): Promise<PageText> {
     return { passages, notes };
 }
 
-/** A PDF breaks words anywhere, so spaces and hyphens do not count. Nor do case and accents. */
-const keyOf = (text: string): string =>
-    text
-        .normalize("NFKD")
-        .toUpperCase()
-        .replace(/[\s\p{M}\p{Cf}\p{Pd}]/gu, "");
+/** A PDF breaks words anywhere, so spaces and hyphens do not count. Nor does what other searches ignore. */
+const keyOf = (text: string): string => foldCase(text).replace(/[\s\p{M}\p{Cf}'-]/gu, "");
 
 /** Returns for each match the passages or notes that contain it. */
 export function findInPage({ passages, notes }: PageText, words: string): Passage[][] {

@@ -10,6 +10,7 @@ import { ActionDialog } from "../parts/ActionDialog.tsx";
 import { SearchBox } from "../parts/PageLayout.tsx";
 import { Table } from "../parts/Table.tsx";
 import { useAdminApi } from "../parts/useAdminApi.ts";
+import { matcherOf } from "../../../model/folding.ts";
 
 const ROWS_MAX = 50;
 
@@ -20,7 +21,8 @@ export function GroupRules({ groups, onChange }: { groups: DirectoryGroup[]; onC
     const [search, setSearch] = useState("");
     const [draft, setDraft] = useState<DirectoryGroup | null>(null);
     if (groups.length === 0) return null;
-    const found = groups.filter(({ name }) => name.toLowerCase().includes(search.trim().toLowerCase()));
+    const matches = matcherOf(search);
+    const found = groups.filter(({ name }) => matches(name));
     const link = (one: DirectoryGroup) => (
         <Link to={{ page: "admin", section: "groups", item: one.group_id }} className="b">
             {one.name}

@@ -14,6 +14,7 @@ import { useTranslation } from "../../useTranslation.ts";
 import { PersonName } from "../../parts/controls.tsx";
 import { useServerData } from "../../data/useServerData.ts";
 import { alertsApiOf } from "../../data/useAlerts.ts";
+import { matcherOf } from "../../../model/folding.ts";
 
 const KIND_LABELS: Record<Target["kind"], TranslationKey> = {
     everybody: "alerts.everybody",
@@ -143,10 +144,9 @@ function TargetDialog(props: {
     const t = useTranslation();
     const [words, setWords] = useState("");
     const { people } = usePeople(words);
+    const matches = matcherOf(words);
     const found = [
-        ...props.options
-            .filter(({ name }) => name.toLowerCase().includes(words.trim().toLowerCase()))
-            .slice(0, SHOWN_MAX),
+        ...props.options.filter(({ name }) => matches(name)).slice(0, SHOWN_MAX),
         ...people.slice(0, SHOWN_MAX).map(
             (person): Option => ({
                 target: { kind: "person", id: person.id },
