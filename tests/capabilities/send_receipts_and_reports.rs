@@ -51,6 +51,30 @@ async fn private_receipts_and_read_markers_are_not_sent_to_others() {
     assert!(!others.contains("m.read.private") && !others.contains("m.fully_read"), "{others}");
 }
 
+#[tokio::test]
+async fn a_new_device_receives_its_own_receipt_however_many_are_newer() {
+    /// With two kinds each, their receipts are more than a first sync contains.
+    const THREADS: usize = 251;
+
+    let server = Server::start().await;
+    let (alice, bob) = (server.register("alice").await, server.register("bob").await);
+    let room = alice.create_room(json!({ "preset": "public_chat" })).await;
+    bob.join(&room).await;
+    let path = |kind: &str, event: &str| room_path(&room, &format!("receipt/{kind}/{}", segment(event)));
+
+    let evening = alice.send_text(&room, "Good night").await;
+    bob.post(&path("m.read", &evening), json!({})).await.expect_ok();
+    for _ in 0..THREADS {
+        let root = alice.send_text(&room, "Who checks the trolley?").await;
+        for kind in ["m.read", "m.read.private"] {
+            alice.post(&path(kind, &root), json!({ "thread_id": root })).await.expect_ok();
+        }
+    }
+
+    let events = bob.sync(None).await["rooms"]["join"][&room]["ephemeral"]["events"].clone();
+    assert!(events[0]["content"][&evening]["m.read"][&bob.user_id]["ts"].is_u64());
+}
+
 /// The format has one receipt of a user for each event.
 #[tokio::test]
 async fn unthreaded_receipts_take_precedence_over_those_for_threads() {

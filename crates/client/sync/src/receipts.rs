@@ -10,7 +10,7 @@ use crate::{
     receipt_feeds::Receipt,
 };
 
-/// The maximum number of receipts of a room that is new to a client, the newest first.
+/// The maximum number of receipts of a room that is new to a client, the newest first. The user's own are added.
 const FIRST_RECEIPTS_MAX: usize = 500;
 
 /// The same for changes. It is more than a node accepts while it gathers them.
@@ -36,7 +36,13 @@ impl SyncContext<'_> {
         let is_shared =
             after > 0 && self.reader.room_by_nid(room)?.is_some_and(|row| gathers_changes(row.joined));
         let Some(feeds) = self.attempt.feeds.filter(|_| is_shared) else {
-            return self.receipt_event(read(after)?.iter());
+            let mut receipts = read(after)?;
+            // After an absence, the user's receipts are among the oldest. A client needs them to tell what is unread.
+            if receipts.len() == limit {
+                let own = self.reader.receipts_of(room, self.user.as_str())?;
+                receipts.extend(own.into_iter().map(Receipt::new));
+            }
+            return self.receipt_event(receipts.iter());
         };
         let feed = feeds.receipts.of_room(room);
         self.receipt_event(feed.changes(after, up_to, read)?.newest_first())
