@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 pub const FEATURE_LEVEL: u32 = 5;
 
 /// The highest feature level whose kinds of facts never change again: that of the latest release.
-pub const PUBLISHED_LEVEL: u32 = 4;
+pub const PUBLISHED_LEVEL: u32 = 5;
 
 static SIMULATES_NEXT: AtomicBool = AtomicBool::new(false);
 
@@ -56,7 +56,7 @@ mod tests {
     }
 
     /// The version and feature level of each release since 1.0.0. Commits 6cc424f3 and 2c616f3c share a version by mistake.
-    const RELEASES: &[(&str, u32)] = &[("1.0.0", 3), ("1.0.0", 4)];
+    const RELEASES: &[(&str, u32)] = &[("1.0.0", 3), ("1.0.0", 4), ("1.1.0", 5)];
 
     /// The safeguards of an upgrade compare versions, and take an equal one for the same program.
     #[test]
