@@ -131,3 +131,18 @@ async fn a_space_hierarchy_contains_only_rooms_the_user_may_see() {
     assert_eq!(eve.get(&summary(&open)).await.expect_ok()["name"], "open");
     eve.get(&summary(&secret)).await.expect_error(404, "M_NOT_FOUND");
 }
+
+#[tokio::test]
+async fn the_directory_finds_rooms_as_people_type_their_names() {
+    let server = Server::start().await;
+    let alice = server.register("alice").await;
+    let name = "L’équipe du Sacré-Cœur";
+    alice.create_room(json!({ "visibility": "public", "name": name })).await;
+
+    for (typed, count) in
+        [("l'equipe", 1), ("lequipe", 1), ("sacre coeur", 1), ("quipe", 1), ("l'armoire", 0)]
+    {
+        let found = public_rooms(&alice, json!({ "filter": { "generic_search_term": typed } })).await;
+        assert_eq!(names(&found).len(), count, "{typed}");
+    }
+}

@@ -142,6 +142,12 @@ async fn groups_can_be_listed_renamed_and_searched() {
         .expect_error(409, "IO.ALPHORN.NAME_IN_USE");
     let renamed = root.put(&format!("{groups}/{id}"), json!({"name": "Échographie"})).await.expect_ok();
     assert_eq!(renamed["group"]["name"], "Échographie");
+
+    root.post(&groups, json!({"name": "L’équipe de nuit"})).await.expect_ok();
+    for typed in ["l'equipe", "lequipe", "nuit"] {
+        let found = root.get(&format!("{groups}?search={typed}")).await.expect_ok();
+        assert_eq!(found["entries"].as_array().map(Vec::len), Some(1), "{typed}");
+    }
 }
 
 #[tokio::test]

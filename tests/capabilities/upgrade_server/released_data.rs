@@ -26,7 +26,7 @@ const RELEASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/capabilities/upgrad
 const COMPLIANCE: &str = "/_alphorn/v1/compliance";
 
 /// An upgrade from this feature level or a later one keeps the tables that have not changed.
-const KEPT_TABLES_LEVEL: u64 = 3;
+const KEPT_TABLES_LEVEL: u64 = 5;
 
 /// A user, and the paths whose responses are saved.
 type Reads = (User, Vec<String>);
@@ -82,6 +82,22 @@ async fn create_hold(root: &User, rita: &User, anna: &User, remote: &User) -> (S
     (room, [(anna.clone(), of_anna), (rita.clone(), vec![format!("{COMPLIANCE}/holds")])])
 }
 
+/// Leaves names and a message with apostrophes and hyphens in the indexes of search.
+async fn create_words(anna: &User, remote: &User, room: &str) {
+    for (user, name) in [(anna, "Anna N’Diaye"), (remote, "Jean Pierre D’Amico")] {
+        let path = format!("/_matrix/client/v3/profile/{}/displayname", segment(&user.user_id));
+        user.put(&path, json!({ "displayname": name })).await.expect_ok();
+    }
+    let member = room_path(room, &format!("state/m.room.member/{}", segment(&remote.user_id)));
+    until("the new name", async || {
+        anna.get(&member).await.expect_ok()["displayname"] == "Jean Pierre D’Amico"
+    })
+    .await;
+
+    anna.send_state(room, "m.room.name", "", json!({ "name": "L’équipe" })).await;
+    anna.send_text(room, "La clé de l’armoire").await;
+}
+
 /// Leaves read marks and keys, an inbox that has overflowed, and a person who was erased.
 async fn create_keys(server: &Server) -> Vec<Reads> {
     let mut work = RandomWork::begin(server, 1).await;
@@ -111,7 +127,9 @@ async fn save_the_data_of(release: &str) {
     reads.push((officer.clone(), create_alerts(&officer, &nurses).await));
     let (room, of_hold) = create_hold(&root, &rita, &nurses[0], &remote).await;
     reads.extend(of_hold);
+    create_words(&nurses[0], &remote, &room).await;
     reads.extend(Box::pin(create_keys(server)).await);
+    nurses[0].send_text(&room, "Not yet in the index: l’armoire").await;
     let mut responses = Vec::new();
     for (user, paths) in &reads {
         for path in paths {
@@ -242,11 +260,12 @@ async fn single_and_continuous_backups_are_restored_and_compacted() {
 
 #[tokio::test]
 async fn an_upgrade_that_fails_halfway_rebuilds_all_tables() {
-    let release = Release::unpack(&Path::new(RELEASES).join("6cc424f3-keys.tar.gz"));
+    let release = Release::unpack(&Path::new(RELEASES).join("509e36d2.tar.gz"));
     let name = format!("server_name = '{}'", Sites::name(0));
     let mut server = Server::builder().standalone().config(&name).prepare().unwrap();
     copy(&release.path(&Sites::name(0)).join("."), &server.data_dir());
-    let fault = "CREATE TRIGGER fault BEFORE DELETE ON receipts BEGIN SELECT raise(FAIL, 'a fault'); END";
+    let fault =
+        "CREATE TRIGGER fault BEFORE DELETE ON search_pending BEGIN SELECT raise(FAIL, 'a fault'); END";
     rusqlite::Connection::open(server.data_dir().join("alphorn.db")).unwrap().execute_batch(fault).unwrap();
     server.start_again().await;
     assert!(
@@ -255,6 +274,36 @@ async fn an_upgrade_that_fails_halfway_rebuilds_all_tables() {
         server.log_tail()
     );
     release.assert_is_whole(&server).await;
+}
+
+#[tokio::test]
+async fn what_version_1_1_has_indexed_is_found_as_people_type_it() {
+    let release = Release::unpack(&Path::new(RELEASES).join("509e36d2.tar.gz"));
+    let mut sites = Sites::start(2).await;
+    if sites[0].cluster_name().is_some() {
+        return alphorn_tests::skip::only_for_single_servers();
+    }
+    sites[0].stop().await;
+    std::fs::remove_dir_all(sites[0].data_dir()).unwrap();
+    copy(&release.path(&Sites::name(0)), &sites[0].data_dir());
+    sites[0].start_again().await;
+    let anna = release.user(&sites[0], 0);
+
+    let search = json!({ "search_categories": { "room_events": { "search_term": "larmoire" } } });
+    let found = anna.post("/_matrix/client/v3/search", search).await.expect_ok();
+    assert_eq!(found["search_categories"]["room_events"]["count"], 2);
+
+    let search = json!({ "search_term": "jean-pierre damico" });
+    let found = anna.post("/_matrix/client/v3/user_directory/search", search).await.expect_ok();
+    assert_eq!(found["results"][0]["user_id"], release.user(&sites[1], 2).user_id);
+
+    let root = sites[0].login("root").await;
+    let found = root.get("/_alphorn/admin/v1/people?search=ndiaye").await.expect_ok();
+    assert_eq!(found["entries"][0]["user_id"], anna.user_id);
+
+    let found = root.get("/_alphorn/admin/v1/rooms?search=lequipe").await.expect_ok();
+    assert_eq!(found["entries"][0]["room_id"], release.saved["room"]);
+    assert!(!sites[0].log_text().contains("rebuilding tables"), "{}", sites[0].log_tail());
 }
 
 #[tokio::test]

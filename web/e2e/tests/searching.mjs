@@ -6,7 +6,7 @@ import { look } from "../look.mjs";
 import { room } from "./rooms.mjs";
 
 /** The content of a database of the page, as text. */
-const lying = (page, name) =>
+export const lying = (page, name) =>
     page.evaluate(async (database) => {
         const open = await new Promise((resolve, reject) => {
             const request = indexedDB.open(database);

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { needing, offlineReady, program, run, Server, signIn, until } from "../harness.mjs";
 import { look } from "../look.mjs";
 import { accountData, arrive, computer, once, openWard, reads, ward, write } from "../shifts.mjs";
+import { lying } from "./searching.mjs";
 import { createKey } from "./security.mjs";
 
 const current = process.env.ALPHORN_BIN;
@@ -68,11 +69,22 @@ async function keysOfBeforeTheKeyring(world) {
     await passwordIsEnough(desk, anna);
 }
 
+async function finds(page, words, highlighted) {
+    await page.goto(new URL("/chats/search", page.url()).href);
+    await page.fill(".search-field input", words);
+    await page.waitForSelector(`.result mark:has-text("${highlighted}")`);
+}
+
 async function sessionsOfTheLastRelease(world) {
     const { anna, beat } = await ward(world.server);
     const [a, b] = [await arrive(world, anna, { serviceWorkers: "allow" }), await arrive(world, beat)];
     await write(a, "Before the upgrade");
     await reads(b, "Before the upgrade");
+    await write(a, "Œdème, clé de l’armoire");
+    await finds(b, "armoire", "armoire");
+    await until("the index is stored", async () => (await lying(b, "alphorn-index")).count > 0);
+    await b.goto(world.server.url);
+    await openWard(b);
     await b.fill(".cmp textarea", "A draft");
     await b.waitForTimeout(1_000);
     await b.goto("about:blank");
@@ -87,6 +99,8 @@ async function sessionsOfTheLastRelease(world) {
     await until("the draft is there", async () => (await b.inputValue(".cmp textarea")) === "A draft");
     for (const page of [b, await arrive(world, beat)])
         for (const text of ["Before the upgrade", "After the upgrade"]) await reads(page, text);
+
+    await finds(b, "l'armoire oedeme", "Œdème");
 
     // Later releases have never seen the password.
     if (!process.env.E2E_LAST_RELEASE.endsWith("6cc424f3")) return;
@@ -126,7 +140,7 @@ export const tests = {
     ),
     ...from(
         process.env.E2E_LAST_RELEASE,
-        "upgrade: sessions, drafts and the keyring of the last release open",
+        "upgrade: sessions, drafts, the search index and the keyring of the last release open",
         sessionsOfTheLastRelease,
     ),
 };

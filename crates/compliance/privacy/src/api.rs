@@ -5,7 +5,7 @@ use alphorn_engine::{
     budget::{Rate, Subject},
 };
 use alphorn_http::{Admit, Admitted, ApiBuilder, App, Client, Result, openapi::Empty};
-use alphorn_model::{Refusal, text::fold};
+use alphorn_model::Refusal;
 use axum::Router;
 use http::{Method, request::Parts};
 use schemars::JsonSchema;
@@ -178,8 +178,10 @@ async fn find(
             .into_iter()
             .map(|account| account.user)
             .collect();
-        let folded = fold(&search);
-        users.extend(reader.people(folded.split_whitespace().last().unwrap_or_default(), FOUND_MAX)?);
+        let last = search.split_whitespace().last().unwrap_or_default();
+        if let Some(longest) = alphorn_store::words(last).iter().max_by_key(|word| word.len()) {
+            users.extend(reader.people(longest, FOUND_MAX)?);
+        }
         users.sort();
         users.dedup();
         let person =

@@ -1,9 +1,13 @@
 //! Users' text: its Unicode normalisation, so that it matches whatever keyboard it was typed on, and its escaping.
 
+mod search;
+
 use std::{borrow::Cow, iter};
 
 use icu_normalizer::{ComposingNormalizerBorrowed, DecomposingNormalizerBorrowed};
 use icu_properties::{CodePointMapData, props::GeneralCategory};
+
+pub use search::{fold_for_search, fold_with_transcribed_umlauts, is_ignorable, is_joiner};
 
 const NFC: ComposingNormalizerBorrowed<'static> = ComposingNormalizerBorrowed::new_nfc();
 const NFKC: ComposingNormalizerBorrowed<'static> = ComposingNormalizerBorrowed::new_nfkc();
@@ -37,7 +41,8 @@ pub fn normalize_user_name(name: &str) -> String {
     name.trim().to_lowercase()
 }
 
-/// Normalises text for searches: removes case, accents, vowel points and invisible characters.
+/// Normalises text for comparing it: removes case, accents, vowel points and invisible characters. It decides which names
+/// are the same, so it must not change. Searches use [`fold_for_search`].
 #[must_use]
 pub fn fold(text: &str) -> String {
     if text.is_ascii() {

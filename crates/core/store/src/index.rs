@@ -106,7 +106,7 @@ fn subject_of(aggregate: &Aggregate) -> &str {
 }
 
 /// Returns the context of the first fact of a record.
-pub(crate) fn write_of<'a>(connection: &'a Connection, seq: Seq, record: &'a Record) -> Write<'a> {
+fn write_of<'a>(connection: &'a Connection, seq: Seq, record: &'a Record) -> Write<'a> {
     let (pos, time, node, subject) =
         (Position::new(seq, 0), record.time, record.node, subject_of(&record.aggregate));
     Write { connection, seq, pos, time, node, subject, origin: Origin::Log, transactions: None }
@@ -160,7 +160,7 @@ pub(crate) fn apply(
 }
 
 /// Applies a fact that is not a [`RoomFact`].
-pub(crate) fn apply_other_fact(write: &Write<'_>, record: &Record, fact: &Fact) -> Result<()> {
+fn apply_other_fact(write: &Write<'_>, record: &Record, fact: &Fact) -> Result<()> {
     match fact {
         Fact::Account(fact) => accounts::apply(write, fact)?,
         Fact::SignIn(fact) => sign_in::apply(write, fact)?,

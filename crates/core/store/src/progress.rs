@@ -26,7 +26,7 @@ const LOG_INTERVAL_MAX: Duration = Duration::from_secs(60);
 pub enum Task {
     /// Copying tables whose columns have changed.
     ConvertTables,
-    /// Deriving some tables from the log.
+    /// Deriving some tables again.
     UpgradeTables,
     /// Deriving all tables from the log.
     RebuildTables,

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use alphorn_engine::ReadError;
 use alphorn_http::federation::{Federation, FederationRequest, Origin, SignedRequest, encode_component};
 use alphorn_http::{App, Client, JsonResponse, MaybeClient, OptionalJsonBody, Query, Result};
-use alphorn_model::{ErrorCode, OwnedServerName, RawJson, Refusal, ServerName, text::fold};
-use alphorn_store::{Reader, RoomRow};
+use alphorn_model::{ErrorCode, OwnedServerName, RawJson, Refusal, ServerName, text::fold_for_search};
+use alphorn_store::{Reader, RoomRow, SearchTerm};
 use axum::extract::State;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -281,15 +281,16 @@ impl Filter {
         let Some(term) = self.generic_search_term.as_deref().filter(|term| !term.is_empty()) else {
             return Ok(true);
         };
-        let term = fold(term);
+        let words = SearchTerm::parse(term);
+        let term = fold_for_search(term);
         for (event_type, field) in
             [("m.room.name", "name"), ("m.room.topic", "topic"), ("m.room.canonical_alias", "alias")]
         {
             let text = state_content::text(reader, room, event_type, field)?;
-            if text.is_some_and(|text| fold(&text).contains(&term)) {
+            if text.is_some_and(|text| fold_for_search(&text).contains(&term) || words.is_in(&text)) {
                 return Ok(true);
             }
         }
-        Ok(fold(&room.room_id) == term)
+        Ok(fold_for_search(&room.room_id) == term)
     }
 }

@@ -4,9 +4,11 @@
 //! The index writes a new segment in every commit that changes it. Short messages therefore wait in the table
 //! `search_pending`, and are indexed together. A search examines both.
 
+use std::ops::Range;
+
 use alphorn_model::{
     Position, Seq,
-    text::{fold, is_in_word},
+    text::{fold_for_search, is_ignorable, is_in_word, is_joiner},
 };
 
 use rusqlite::Connection;
@@ -14,15 +16,18 @@ use rusqlite::Connection;
 use super::{
     Write,
     timeline::Head,
-    words::{Run, runs},
+    words::{Joined, Run, runs, spellings},
 };
-use crate::{Reader, Result};
+use crate::{Reader, Result, StoreError};
 
 /// Most phrases of a search term. Phrases are separated by whitespace.
 const PHRASES_MAX: usize = 12;
 
 /// Most runs of one phrase.
 const RUNS_MAX: usize = 12;
+
+/// Most parts of a word with hyphens or apostrophes that are highlighted together, and at which a joined word begins.
+const PARTS_MAX: usize = 4;
 
 /// Most characters of one run in a script without spaces.
 const CHARS_MAX: usize = 32;
@@ -65,7 +70,8 @@ impl SearchKey {
 /// A parsed search term. Every input is valid, but punctuation alone finds nothing.
 #[derive(Debug, Clone, Default)]
 pub struct SearchTerm {
-    phrases: Vec<Phrase>,
+    /// Each phrase with its forms, of which one has to match: as typed, and without apostrophes and hyphens.
+    phrases: Vec<Vec<Phrase>>,
 }
 
 /// A part of a search term without whitespace.
@@ -90,8 +96,8 @@ impl SearchTerm {
     /// Parses a search term.
     #[must_use]
     pub fn parse(term: &str) -> Self {
-        let folded = fold(term);
-        let phrases = folded.split_whitespace().map(Phrase::new).filter(|phrase| !phrase.tokens.is_empty());
+        let folded = fold_for_search(term);
+        let phrases = folded.split_whitespace().map(Phrase::forms).filter(|forms| !forms.is_empty());
         Self { phrases: phrases.take(PHRASES_MAX).collect() }
     }
 
@@ -101,45 +107,104 @@ impl SearchTerm {
         self.phrases.is_empty()
     }
 
+    /// Returns true if the term finds a text that is not in the index.
+    #[must_use]
+    pub fn is_in(&self, text: &str) -> bool {
+        !self.is_empty() && self.matches_tokens(0, &tokens(0, text))
+    }
+
     /// Returns the words of a text that match, as written in the text, and the number of all its words.
     #[must_use]
     pub fn matches(&self, text: &str) -> (Vec<String>, usize) {
-        let parts = || self.phrases.iter().flat_map(|phrase| &phrase.parts);
-        let (mut found, mut all) = (Vec::new(), 0);
-        for word in text.split(|letter: char| !is_in_word(letter)).filter(|word| !word.is_empty()) {
-            all += 1;
-            let folded = fold(word);
-            for part in parts() {
-                match part {
-                    Part::Word(part) if folded.starts_with(part.as_str()) => found.push(word.to_owned()),
-                    Part::Unspaced(part) if folded.contains(part.as_str()) => found.push(part.clone()),
-                    _ => {}
+        let words = written_words(text);
+        let mut found = Vec::new();
+
+        for first in 0..words.len() {
+            let mut parts: Vec<_> = self.phrases.iter().flatten().flat_map(|form| &form.parts).collect();
+            for written in compounds_from(text, words.get(first..).unwrap_or_default()) {
+                let spellings: Vec<_> = spellings(written).map(|one| Joined::compounds(&one).text).collect();
+
+                // Each part of the term is found in the shortest text that has it.
+                if parts.extract_if(.., |part| part.finds(&spellings)).count() > 0 {
+                    found.push(written.to_owned());
                 }
+                parts.retain(|part| {
+                    let Part::Unspaced(letters) = part else { return true };
+                    found.extend(
+                        spellings.first().filter(|one| one.contains(letters)).map(|_| letters.clone()),
+                    );
+                    false
+                });
             }
         }
-        (found, all)
+        (found, words.len())
     }
 
     /// Returns true if the index would find a text with these [`tokens`].
     fn matches_tokens(&self, room: i64, tokens: &str) -> bool {
         let text = format!(" {tokens}");
-        self.phrases.iter().all(|phrase| {
-            let wanted: String = phrase.tokens.iter().map(|token| format!(" {room}_{token}")).collect();
-            text.contains(&if phrase.open { wanted } else { wanted + " " })
-        })
+        let is_found = |form: &Phrase| {
+            let wanted: String = form.tokens.iter().map(|token| format!(" {room}_{token}")).collect();
+            text.contains(&if form.open { wanted } else { wanted + " " })
+        };
+        self.phrases.iter().all(|forms| forms.iter().any(is_found))
     }
 
     /// Returns the FTS5 query for one room. Tokens consist only of letters and digits.
     fn query(&self, room: i64) -> String {
-        let phrases = self.phrases.iter().map(|phrase| {
-            let tokens: Vec<_> = phrase.tokens.iter().map(|token| format!("{room}_{token}")).collect();
-            format!("\"{}\"{}", tokens.join(" "), if phrase.open { " *" } else { "" })
-        });
+        let query_of = |form: &Phrase| {
+            let tokens: Vec<_> = form.tokens.iter().map(|token| format!("{room}_{token}")).collect();
+            format!("\"{}\"{}", tokens.join(" "), if form.open { " *" } else { "" })
+        };
+        let phrases = self
+            .phrases
+            .iter()
+            .map(|forms| format!("({})", forms.iter().map(query_of).collect::<Vec<_>>().join(" OR ")));
         format!("({})", phrases.collect::<Vec<_>>().join(" AND "))
     }
 }
 
+/// Returns where the words of a text are that is not folded.
+fn written_words(text: &str) -> Vec<Range<usize>> {
+    let mut words: Vec<Range<usize>> = Vec::new();
+    for (at, letter) in text.char_indices() {
+        let is_letter = is_in_word(letter) && !is_joiner(letter);
+        match words.last_mut().filter(|word| word.end == at) {
+            Some(word) if is_letter || is_ignorable(letter) => word.end += letter.len_utf8(),
+            None if is_letter => words.push(at..at + letter.len_utf8()),
+            _ => {}
+        }
+    }
+    words
+}
+
+/// Returns the first of these words, and then that with each further one that a hyphen or an apostrophe joins to it.
+fn compounds_from<'a>(text: &'a str, words: &[Range<usize>]) -> impl Iterator<Item = &'a str> {
+    let start = words.first().map_or(0, |first| first.start);
+    let mut end = start;
+    words.iter().take(PARTS_MAX).map_while(move |word| {
+        let gap = text.get(std::mem::replace(&mut end, word.end)..word.start)?;
+        text.get(start..word.end).filter(|_| fold_for_search(gap).chars().all(is_joiner))
+    })
+}
+
+impl Part {
+    /// Returns true if this is a word that finds a spelling of the text.
+    fn finds(&self, spellings: &[String]) -> bool {
+        let Self::Word(word) = self else { return false };
+        let is_prefix = word.chars().nth(1).is_some();
+        spellings.iter().any(|text| text == word || (is_prefix && text.starts_with(word.as_str())))
+    }
+}
+
 impl Phrase {
+    /// Returns the forms of folded text without whitespace; none if it is only punctuation.
+    fn forms(text: &str) -> Vec<Self> {
+        let joined = Some(Joined::compounds(text)).filter(Joined::has_seams);
+        let forms = [Some(Self::new(text)), joined.map(|joined| Self::new(&joined.text))];
+        forms.into_iter().flatten().filter(|form| !form.tokens.is_empty()).collect()
+    }
+
     /// Parses folded text without whitespace.
     fn new(text: &str) -> Self {
         let mut phrase = Self { tokens: Vec::new(), open: false, parts: Vec::new() };
@@ -183,14 +248,32 @@ fn pairs(letters: &[&str]) -> Vec<String> {
 
 /// Returns the tokens of a text for the index. They contain the room, so that a search does not examine other rooms.
 fn tokens(room: i64, text: &str) -> String {
-    let folded = fold(text);
-    let mut tokens = String::with_capacity(folded.len() * 2);
+    let mut tokens = String::with_capacity(text.len() * 2);
     let prefix = format!("{room}_");
     let mut push = |token: &str| tokens.extend([prefix.as_str(), token, " "]);
-    for run in runs(&folded) {
-        match run {
-            Run::Word(word) => push(word),
-            Run::Unspaced(letters) => pairs(&letters).iter().for_each(|pair| push(pair)),
+    let mut push_runs = |folded: &str| {
+        for run in runs(folded) {
+            match run {
+                Run::Word(word) => push(word),
+                Run::Unspaced(letters) => pairs(&letters).iter().for_each(|pair| push(pair)),
+            }
+        }
+    };
+    push_runs(&fold_for_search(text));
+
+    // Other ways to type a phrase follow the text, so that its words remain adjacent.
+    for phrase in
+        text.split_whitespace().filter(|phrase| !phrase.bytes().all(|byte| byte.is_ascii_alphanumeric()))
+    {
+        for (number, spelling) in spellings(phrase).enumerate() {
+            if number > 0 {
+                push_runs(&spelling);
+            }
+            let joined = Joined::compounds(&spelling);
+            if joined.has_seams() {
+                push_runs(&joined.text);
+                joined.tails().take(PARTS_MAX).for_each(&mut push_runs);
+            }
         }
     }
     tokens
@@ -240,6 +323,18 @@ impl Reader<'_> {
 
 /// Adds the words of an event to the index.
 pub(super) fn apply(write: &Write<'_>, nid: i64, head: &Head<'_>) -> Result<()> {
+    add(write, nid, head, true)
+}
+
+/// Adds the event at the position of `write`, which was in the index before. Unless it `may_wait`, it does not become pending.
+pub(crate) fn add_again(write: &Write<'_>, reader: &Reader<'_>, may_wait: bool) -> Result<()> {
+    let missing = || StoreError::Inconsistent(format!("the indexed event at {} is missing", write.pos.0));
+    let (fact, _) = reader.event_fact(write.pos)?.ok_or_else(missing)?;
+    let (nid, _) = reader.event_position(fact.event_id.as_str())?.ok_or_else(missing)?;
+    add(write, nid, &Head::parse(&fact).map_err(StoreError::Inconsistent)?, may_wait)
+}
+
+fn add(write: &Write<'_>, nid: i64, head: &Head<'_>, may_wait: bool) -> Result<()> {
     #[derive(serde::Deserialize)]
     struct Words {
         body: Option<serde_json::Value>,
@@ -265,6 +360,7 @@ pub(super) fn apply(write: &Write<'_>, nid: i64, head: &Head<'_>) -> Result<()> 
         return Ok(());
     }
     if let Some(body) = &body
+        && may_wait
         && body.len() <= PENDING_BYTES_MAX
         && write.pos > Position::START
         && write.pos.index() < PENDING_PER_RECORD_MAX

@@ -1,17 +1,23 @@
 //! Splits texts into words, for searching messages, users and rooms. Words are compared after
-//! [`alphorn_model::text::fold`].
+//! [`alphorn_model::text::fold_for_search`].
 //!
 //! Scripts such as Chinese, Japanese and Thai have no spaces between words. Any part of such a text is found by its
 //! pairs of adjacent characters. A dictionary would find less, and could never change, because all nodes must derive
 //! the same words.
+//!
+//! Apostrophes and hyphens separate words, but people also leave them out. So "N'Diaye" has the words "n" and "diaye",
+//! and also the [`Joined`] one "ndiaye". Likewise, "Müller" has "muller" and "mueller".
 
-use alphorn_model::text::{fold, is_in_word, is_mark};
+use alphorn_model::text::{fold_for_search, fold_with_transcribed_umlauts, is_in_word, is_joiner, is_mark};
 
 /// Most words of one name.
 const WORDS_MAX: usize = 16;
 
 /// Most search words of one name.
-const NAME_WORDS_MAX: usize = 32;
+const NAME_WORDS_MAX: usize = 64;
+
+/// Most search words of one spelling of a name, without the joined ones.
+const SPELLING_WORDS_MAX: usize = 32;
 
 /// Most characters of one word.
 const CHARS_MAX: usize = 64;
@@ -95,10 +101,70 @@ fn letters_of(text: &str) -> Vec<&str> {
     starts.windows(2).filter_map(|pair| text.get(*pair.first()?..*pair.last()?)).collect()
 }
 
+/// Returns the folded text, and again with transcribed umlauts if it has any.
+pub(super) fn spellings(text: &str) -> impl Iterator<Item = String> + use<> {
+    [Some(fold_for_search(text)), fold_with_transcribed_umlauts(text)].into_iter().flatten()
+}
+
+/// A folded text without some of the gaps between its words.
+pub(super) struct Joined {
+    pub(super) text: String,
+    /// The offsets at which a gap was removed.
+    seams: Vec<usize>,
+}
+
+impl Joined {
+    /// Removes the apostrophes and hyphens within words.
+    pub(super) fn compounds(text: &str) -> Self {
+        Self::new(text, is_joiner)
+    }
+
+    fn new(text: &str, is_gap: impl Fn(char) -> bool) -> Self {
+        let mut joined = Self { text: String::with_capacity(text.len()), seams: Vec::new() };
+        let mut gap = String::new();
+        for letter in text.chars() {
+            if is_gap(letter) {
+                gap.push(letter);
+                continue;
+            }
+
+            if !gap.is_empty()
+                && joined.text.chars().next_back().is_some_and(|last| joins(last, &gap, letter))
+            {
+                joined.seams.push(joined.text.len());
+            } else {
+                joined.text.push_str(&gap);
+            }
+            gap.clear();
+            joined.text.push(letter);
+        }
+        joined
+    }
+
+    /// Returns true if a gap was removed.
+    pub(super) fn has_seams(&self) -> bool {
+        !self.seams.is_empty()
+    }
+
+    /// Returns the joined words without their first parts: "l'anti-age" has "antiage". The last part is a word anyway.
+    pub(super) fn tails(&self) -> impl Iterator<Item = &str> {
+        self.seams.iter().rev().skip(1).rev().take(WORDS_MAX).filter_map(|seam| {
+            let rest = clip(self.text.get(*seam..)?);
+            rest.split(|letter| kind(letter) != Kind::Word).next()
+        })
+    }
+}
+
+/// Whether the gap between two letters can be left out. "10'000" is "10000", but the dose "1-0-1" is not "101".
+fn joins(before: char, gap: &str, after: char) -> bool {
+    let is_in_number = before.is_ascii_digit() && after.is_ascii_digit();
+    kind(before) == Kind::Word && kind(after) == Kind::Word && (!is_in_number || gap == "'")
+}
+
 /// Returns the words of a search for users or rooms. Each is compared with the start of the words from [`name_words`].
 #[must_use]
 pub fn words(text: &str) -> Vec<String> {
-    let text = fold(text);
+    let text = Joined::compounds(&fold_for_search(text)).text;
     let words = runs(&text).into_iter().take(WORDS_MAX).map(|run| match run {
         Run::Word(word) => word.to_owned(),
         Run::Unspaced(letters) => letters.into_iter().take(CHARS_MAX).collect(),
@@ -106,12 +172,30 @@ pub fn words(text: &str) -> Vec<String> {
     sorted(words.collect())
 }
 
-/// Returns the words by which a user or room with this name can be found. In scripts without spaces, a word can start
-/// at any character.
+/// Returns the words by which a user or room with this name can be found. They are also joined across all gaps, so that
+/// "jean-pierre", which [`words`] joins, finds "Jean Pierre".
 pub(super) fn name_words(name: &str) -> Vec<String> {
-    let text = fold(name);
     let mut words = Vec::new();
-    for run in runs(&text).into_iter().take(WORDS_MAX) {
+    for text in spellings(name) {
+        let joined = Joined::new(&text, |letter| kind(letter) == Kind::Gap);
+        let whole = runs(&joined.text).into_iter().take(WORDS_MAX).filter_map(|run| match run {
+            Run::Word(word) => Some(word),
+            Run::Unspaced(_) => None,
+        });
+
+        for word in separate_words(&text).into_iter().chain(whole.chain(joined.tails()).map(str::to_owned)) {
+            if words.len() < NAME_WORDS_MAX && !words.contains(&word) {
+                words.push(word);
+            }
+        }
+    }
+    sorted(words)
+}
+
+/// Returns the words of a folded name. In scripts without spaces, a word can start at any character.
+fn separate_words(text: &str) -> Vec<String> {
+    let mut words = Vec::new();
+    for run in runs(text).into_iter().take(WORDS_MAX) {
         match run {
             Run::Word(word) => words.push(word.to_owned()),
             Run::Unspaced(letters) => {
@@ -120,8 +204,8 @@ pub(super) fn name_words(name: &str) -> Vec<String> {
             }
         }
     }
-    words.truncate(NAME_WORDS_MAX);
-    sorted(words)
+    words.truncate(SPELLING_WORDS_MAX);
+    words
 }
 
 fn sorted(mut words: Vec<String>) -> Vec<String> {
@@ -136,7 +220,7 @@ mod tests {
 
     #[test]
     fn texts_are_split_into_words_and_unspaced_runs() {
-        let text = fold("Röntgen 第3章, การ👍👍🏽");
+        let text = fold_for_search("Röntgen 第3章, การ👍👍🏽");
         let runs = runs(&text);
         let expected = [
             Run::Word("rontgen"),

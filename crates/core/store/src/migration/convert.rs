@@ -10,14 +10,10 @@ const ROWS_PER_TRANSACTION: u64 = 200_000;
 /// A table has this prefix while its rows are copied.
 const FORMER: &str = "former__";
 
-/// Creates new tables and indexes, and empties the tables in `emptied`. Other changed tables keep their rows, with the default
-/// value in each new column.
-pub(super) fn convert(connection: &Connection, emptied: &[&str], mut reporter: Reporter) -> Result<()> {
+/// Creates new tables and indexes. Changed tables keep their rows, with the default value in each new column.
+pub(super) fn convert(connection: &Connection, mut reporter: Reporter) -> Result<()> {
     let model = Connection::open_in_memory()?;
     schema::create_derived(&model)?;
-    for table in emptied {
-        connection.execute_batch(&format!("DROP TABLE IF EXISTS {table}"))?;
-    }
     let (mut changed, wanted) = (definitions(connection, "table")?, definitions(&model, "table")?);
     changed.retain(|table, sql| wanted.get(table).is_some_and(|wanted| wanted != sql));
     let (mut done, mut all) = (0, 0);
@@ -89,7 +85,7 @@ mod tests {
              ALTER TABLE meeting_mails RENAME COLUMN day TO obsolete; CREATE INDEX unused ON devices (device)"
         );
         connection.execute_batch(&earlier).unwrap();
-        convert(&connection, &[], Reporter::begin(&folder.path().join("db"), Task::ConvertTables)).unwrap();
+        convert(&connection, Reporter::begin(&folder.path().join("db"), Task::ConvertTables)).unwrap();
         assert_eq!(layout(), expected);
         assert_eq!(
             connection.query_row("SELECT sum(sequence) FROM meeting_mails", [], |row| row.get(0)),

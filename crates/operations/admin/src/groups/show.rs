@@ -2,14 +2,14 @@
 
 use alphorn_engine::ReadError;
 use alphorn_http::{App, Json, Result};
-use alphorn_model::Refusal;
-use alphorn_store::{Group, Reader};
+use alphorn_model::{Refusal, text::fold};
+use alphorn_store::{Group, Reader, SearchTerm};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
     api::AdminRequest,
-    page::{self, Page, Paging},
+    page::{self, Page, Paging, SCANNED_MAX},
     people::{PersonState, state_of},
     rooms::room_name,
 };
@@ -65,7 +65,7 @@ struct GroupRoom {
 /// Filters for groups, and the requested page.
 #[derive(Debug, Deserialize, JsonSchema)]
 pub(super) struct GroupsQuery {
-    /// The beginning of the name.
+    /// The beginning of the name, or of words in it.
     search: Option<String>,
     /// `next` of the previous page.
     from: Option<String>,
@@ -77,9 +77,28 @@ pub(super) async fn list(call: AdminRequest<(), GroupsQuery>) -> Result<Json<Pag
     let GroupsQuery { search, from, limit } = call.query;
     let (search, from) = (page::search(search.as_deref())?.unwrap_or_default(), from.unwrap_or_default());
     let limit = page::limit(limit);
-    let groups = call.app.engine().read(move |reader| Ok(reader.groups_after(&search, &from, limit + 1)?));
+    let groups = call.app.engine().read(move |reader| matching(reader, &search, &from, limit + 1));
     let page = Page::cut(groups.await?, limit, |group| group.id.clone());
     Ok(Json(Page { entries: page.entries.into_iter().map(Into::into).collect(), next: page.next }))
+}
+
+/// Returns the matching groups after `from`, in the order of their names: at least `limit`, if there are that many. Beyond those that
+/// are examined, only the index finds them, by the beginning of the name.
+fn matching(
+    reader: &Reader<'_>,
+    search: &str,
+    from: &str,
+    limit: usize,
+) -> std::result::Result<Vec<Group>, ReadError> {
+    let term = SearchTerm::parse(search);
+    let prefix = fold(search);
+
+    let mut groups = reader.groups_after("", from, if term.is_empty() { 0 } else { SCANNED_MAX })?;
+    let further = reader.groups_after(search, groups.last().map_or(from, |last| &last.id), limit)?;
+
+    groups.retain(|group| fold(&group.name).starts_with(&prefix) || term.is_in(&group.name));
+    groups.extend(further);
+    Ok(groups)
 }
 
 /// The work that follows from changes of groups.

@@ -94,6 +94,7 @@ fn only_the_given_rooms_are_searched() {
     assert_eq!(found(&index, &[7, 5], "blood"), [5, 3, 1]);
     let many: Vec<i64> = (1..=1_000).collect();
     assert_eq!(found(&index, &many, "a1 b2 c3 d4 e5 f6 g7 h8 i9 j10 k11 l12"), [0_i64; 0]);
+    assert_eq!(found(&index, &many, &"a-b ".repeat(PHRASES_MAX)), [0_i64; 0]);
     assert_eq!(found(&index, &many, "blood te"), [5, 2, 1]);
 }
 
@@ -136,4 +137,52 @@ fn matching_words_are_returned_as_written() {
     let term = SearchTerm::parse("cafe 鈴虫");
     assert_eq!(term.matches("Zwei Cafés"), (vec!["Cafés".to_owned()], 2));
     assert_eq!(term.matches("バッタと鈴虫"), (vec!["鈴虫".to_owned()], 1));
+}
+
+#[test]
+fn words_with_apostrophes_and_hyphens_are_returned_as_written() {
+    for (text, typed, expected) in [
+        ("Dr N’Diaye kommt", "ndiaye", vec!["N’Diaye"]),
+        ("la clé de l’armoire", "l'armoire", vec!["l", "l’armoire", "armoire"]),
+        ("im Kranken\u{ad}haus", "krankenhaus", vec!["Kranken\u{ad}haus"]),
+        ("Müller-Bär", "mueller", vec!["Müller"]),
+    ] {
+        assert_eq!(SearchTerm::parse(typed).matches(text).0, expected, "{text} by {typed}");
+    }
+}
+
+#[test]
+fn the_tokens_of_a_text_are_limited_by_its_length() {
+    const GROWTH_MAX: usize = 12;
+    for phrase in ["ä-", "ä-ä-ä ", &format!("{} ", "ä-".repeat(17))] {
+        let text = phrase.repeat(1_000);
+        assert!(tokens(ROOM, &text).len() <= GROWTH_MAX * text.len(), "{phrase}");
+    }
+}
+
+/// The web client is tested with the same examples.
+#[test]
+fn messages_and_names_are_found_as_people_type_them() {
+    let examples = include_str!("../../../../../../tests/search-examples.json");
+    let examples: serde_json::Value = serde_json::from_str(examples).unwrap();
+
+    for (list, is_found) in [("finds", true), ("misses", false)] {
+        for example in serde_json::from_value::<Vec<Vec<String>>>(examples[list].clone()).unwrap() {
+            let (text, all_typed) = example.split_first().unwrap();
+            let index = index(&[(ROOM, text)]);
+            let name = crate::index::words::name_words(text);
+
+            for typed in all_typed {
+                let term = SearchTerm::parse(typed);
+                let finds_message = found(&index, &[ROOM], typed) == [1];
+                let finds_name =
+                    crate::words(typed).iter().all(|typed| name.iter().any(|word| word.starts_with(typed)));
+                assert_eq!([finds_message, finds_name, term.is_in(text)], [is_found; 3], "{text} by {typed}");
+                assert!(
+                    !is_found || !term.matches(text).0.is_empty(),
+                    "{typed} highlights nothing in {text}"
+                );
+            }
+        }
+    }
 }
