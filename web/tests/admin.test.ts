@@ -18,11 +18,11 @@ import {
     accountLabels,
     mayRestrict,
     passwordLink,
-    proposeUsername,
 } from "../src/model/admin/accounts.ts";
 import { tokenState, parseLimit } from "../src/model/admin/tokens.ts";
 import { settingsChange, toSettingsForm, validateSettingsForm } from "../src/model/admin/settings.ts";
 import { phoneUrl, splitAtPhone, parseOrganisation } from "../src/model/organisation.ts";
+import { proposeUsername } from "../src/model/admin/usernames.ts";
 
 const account = {
     administrator: false,
@@ -57,6 +57,34 @@ describe("accounts", () => {
         expect(mayRestrict(account, true)).toBe("own");
         expect(mayRestrict({ ...account, administrator: true }, false)).toBe("administrator");
         expect(mayRestrict({ ...account, administrator: true, deactivated: true }, true)).toBe("closed");
+    });
+
+    it.each([
+        ["Lamine N'Diaye", "l.ndiaye"],
+        ["Lamine N’Diaye", "l.ndiaye"],
+        ["Lamine N´Diaye", "l.ndiaye"],
+        ["N'Golo Kanté", "n.kante"],
+        ["Gina D' Angelo", "g.dangelo"],
+        ["Seán Ó Briain", "s.obriain"],
+        ["Anna von Arx", "a.vonarx"],
+        ["Piet van der Berg", "p.vanderberg"],
+        ["Maria dos Santos", "m.dossantos"],
+        ["Jean de L’Isle", "j.delisle"],
+        ["Le Thi", "l.thi"],
+        ["John D. Miller", "j.miller"],
+        ["Anna Maria Meier", "a.meier"],
+        ["Eva Müller‑Roth", "e.mueller-roth"],
+        ["Jean-Pierre Dupont", "j.dupont"],
+        ["Soﬁa Graﬁ", "s.grafi"],
+        ["Þóra Guðmundsdóttir", "t.gudmundsdottir"],
+        ["Hans Bach\u00admann", "h.bachmann"],
+        ["Prof. Dr. med. Anna Meier", "a.meier"],
+        ["M. Dupont", "m.dupont"],
+        ["John Smith Jr.", "j.smith"],
+        ["Amartya Sen", "a.sen"],
+        ["Anna Meier (ICU)", "a.meier"],
+    ])("keep the whole surname of %s in the username", (name, username) => {
+        expect(proposeUsername(name)).toBe(username);
     });
 
     it("get valid usernames", () => {

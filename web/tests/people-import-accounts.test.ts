@@ -169,3 +169,14 @@ test("the cost per person does not grow when everybody has the same suggested us
         expect(await server.import(list)).toEqual(usernames);
     }
 });
+
+test("accounts keep the usernames that version 1.1 gave them, and new ones get the whole surname", async () => {
+    const names = ["Lamine N'Diaye", "Anna von Arx", "Eva Meier-Roth"];
+    const former = ["l.diaye", "a.arx", "e.roth"];
+    const list = `Name;Team\n${names.map((name) => `${name};ICU`).join("\n")}`;
+    const server = await serverWith(`Name;Username\n${names.map((name, at) => `${name};${former[at]}`).join("\n")}`);
+
+    expect(await server.import(list)).toEqual(former);
+    expect(server.accounts.size).toBe(names.length);
+    expect(await new Server().import(list)).toEqual(["l.ndiaye", "a.vonarx", "e.meier-roth"]);
+});

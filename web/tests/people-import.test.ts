@@ -148,9 +148,9 @@ test.each<[string, string | Uint8Array]>([
 test.each([
     ["Name", "Meier, Anna (IT)", "Anna Meier (IT)", "a.meier"],
     ["Name", "Anna Meier, PhD", "Anna Meier, PhD", "a.meier"],
-    ["Name", "von Arx, Jürg", "Jürg von Arx", "j.arx"],
-    ["Name Vorname", "von Arx Jürg", "Jürg von Arx", "j.arx"],
-    ["Nom et prénom", "DA SILVA Jean Luc", "Jean Luc DA SILVA", "j.silva"],
+    ["Name", "von Arx, Jürg", "Jürg von Arx", "j.vonarx"],
+    ["Name Vorname", "von Arx Jürg", "Jürg von Arx", "j.vonarx"],
+    ["Nom et prénom", "DA SILVA Jean Luc", "Jean Luc DA SILVA", "j.dasilva"],
     ["Cognome e nome", "Rossi Maria Grazia", "Rossi Maria Grazia", "r.grazia"],
     ["Vorname;Vorname 2;Name;Benutzer 1", "Anna;Lea;Meier;x", "Anna Meier", "a.meier"],
     ["Name;Surname", "Anna;Null", "Anna Null", "a.null"],

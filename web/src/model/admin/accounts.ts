@@ -36,27 +36,6 @@ export function mayRestrict(account: Account, own: boolean): "yes" | "own" | "ad
     return account.administrator ? "administrator" : "yes";
 }
 
-/** Letters that Unicode normalisation does not reduce to ASCII. */
-const PLAIN_LETTERS: Record<string, string> = { ß: "ss", ı: "i", ø: "o", ł: "l", đ: "d", æ: "ae", œ: "oe" };
-
-/** German names are written like this where umlauts are not possible. */
-const UMLAUTS: Record<string, string> = { ä: "ae", ö: "oe", ü: "ue" };
-
-/** Derives a valid username from a display name. */
-export function proposeUsername(shown: string): string {
-    const plain = shown
-        .normalize("NFC")
-        .replace(/[äöüÄÖÜ]/g, (letter) => UMLAUTS[letter.toLowerCase()]!)
-        .normalize("NFD")
-        .replace(/\p{M}/gu, "")
-        .toLowerCase()
-        .replace(/[ßıøłđæœ]/g, (letter) => PLAIN_LETTERS[letter] ?? letter)
-        .replace(/^(dr|prof)\.?\s+/u, "");
-    const words = plain.split(/[^a-z0-9]+/u).filter(Boolean);
-    if (words.length < 2) return words.join("");
-    return `${words[0]![0]}.${words.at(-1)}`;
-}
-
 export function isValidUsername(name: string): boolean {
     return /^[a-z0-9._=\-/+]{1,200}$/.test(name);
 }

@@ -1,14 +1,5 @@
 /** Names as lists write them, and the usernames that follow from them. */
-import { proposeUsername } from "../accounts.ts";
-
-const HONORIFICS =
-    /^((mr|mrs|ms|miss|mx|herr|frau|m|mme|mlle|monsieur|madame|sig|sig\.ra|signora?|dr|dre|dott|dott\.ssa|prof|pd|med|phil|dipl|ing)(\.\s*|\s+|$))+$/i;
-const SUFFIX = /^(jr|sr|jun|sen|ii|iii|iv|md|phd|rn|mba|msc|bsc|mph|fmh|esq)$/i;
-const PARTICLE = /^(von|van|vom|zu|zur|der|den|de|del|della|dal|dalla|di|da|dos|du|des|la|le|lo|el|al)$/i;
-
-export function isHonorific(text: string): boolean {
-    return text.length < 40 && HONORIFICS.test(text);
-}
+import { isHonorific, PARTICLE, SUFFIX, usernameWords } from "../usernames.ts";
 
 /** For comparing names: without case and accents. */
 export function foldName(name: string): string {
@@ -67,9 +58,12 @@ function reorder(name: string, isSurnameFirst: boolean): string {
 
 /** "anna.meier": common in e-mail addresses, and free if too many people have "a.meier". */
 export function longUsername(name: string): string {
-    const words = name.split(" ").map(proposeUsername).filter(Boolean);
-    if (words.length > 0) return words.join(".").slice(0, 100);
-    // The name has no Latin letters.
+    const words = usernameWords(name);
+    return words.join(".").slice(0, 100) || hashedUsername(name);
+}
+
+/** For a name without Latin letters. */
+export function hashedUsername(name: string): string {
     const hash = [...name].reduce((sum, letter) => (31 * sum + letter.codePointAt(0)!) % 999_983, 0);
     return `person.${hash}`;
 }

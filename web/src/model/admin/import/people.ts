@@ -1,9 +1,11 @@
 /** Converts the rows of a table to the people that the server imports. */
-import { isValidUsername, proposeUsername } from "../accounts.ts";
+import { isValidUsername } from "../accounts.ts";
+import { isHonorific, proposeUsername } from "../usernames.ts";
 import type { Columns } from "./columns.ts";
 import type { ColumnField } from "./headings.ts";
 import { readLanguage } from "./languages.ts";
-import { isHonorific, longUsername, readName } from "./names.ts";
+import { formerLongUsername, formerUsername } from "./formerUsernames.ts";
+import { hashedUsername, longUsername, readName } from "./names.ts";
 import { hasLeft, isDisabled, isInactive, isNotStaff } from "./status.ts";
 import type { TableRow } from "./table.ts";
 
@@ -126,11 +128,12 @@ function readPerson(texts: Texts, departmentRooms: boolean): Omit<PersonLine, "l
     const username = given.includes("@") ? "" : given;
     const login = localUsername(given.includes("@") ? given : value("principalName"));
     const short = proposeUsername(name.bare) || "person";
-    const aliases = [login, localUsername(email), short, longUsername(name.bare)]
+    const former = [formerUsername(name.bare) || "person", formerLongUsername(name.bare) || hashedUsername(name.bare)];
+    const aliases = [...new Set([login, localUsername(email), short, longUsername(name.bare), ...former])]
         .filter(Boolean)
         .map((one) => ({ username: one, display_name: name.shown }));
     if (written && written !== name.bare)
-        aliases.push({ username: proposeUsername(written) || "person", display_name: written });
+        aliases.push({ username: formerUsername(written) || "person", display_name: written });
     const rooms = values("rooms").flatMap((cell) => cell.split(/[;,|/]/));
     const groups = [departmentRooms ? value("department") : "", ...rooms].map((group) => group.trim());
     return {

@@ -1,7 +1,8 @@
 /** Creates an account, and shows the link that opens it. */
 import { useId, useState, type FormEvent } from "react";
 import type { Invitation } from "../../../client/admin/admin.ts";
-import { isValidUsername, proposeUsername } from "../../../model/admin/accounts.ts";
+import { isValidUsername } from "../../../model/admin/accounts.ts";
+import { proposeUsername } from "../../../model/admin/usernames.ts";
 import { Button } from "../../../design/Button.tsx";
 import { Dialog } from "../../../design/Dialog.tsx";
 import { Field } from "../../../design/Field.tsx";
