@@ -2,6 +2,8 @@
 
 mod browsers;
 
+use std::time::Duration;
+
 use alphorn_tests::alerts::{nurse, officer, plan, raise, until, wait_for_chat};
 use alphorn_tests::gateway::Gateway;
 use alphorn_tests::phone::{Phone, notification, poll, pusher, set_pusher};
@@ -13,6 +15,7 @@ use serde_json::{Value, json};
 const TOPIC: &str = "upAbCdEfGh1234";
 const OTHER_TOPIC: &str = "upOtherApp5678";
 const PUSH: &str = "/_alphorn/v1/push";
+const FAR_FUTURE_MS: u64 = 4_000_000_000_000;
 
 /// The room needs no invite, which a follower that is behind would send to a pusher that was set later.
 async fn room_of(alice: &User, bob: &User) -> String {
@@ -162,6 +165,42 @@ async fn quiet_hours_silence_all_pushers_except_for_priority_messages() {
     tokio::join!(phone.expect_nothing(), gateway.expect_nothing());
 }
 
+async fn mute_until(user: &User, room: &str, until: u64) {
+    let path = format!("/_matrix/client/v3/user/{}/rooms/{room}/account_data/io.alphorn.mute", user.user_id);
+    user.put(&path, json!({"until": until})).await.expect_ok();
+}
+
+#[tokio::test]
+async fn a_timed_mute_silences_one_room_until_its_end() {
+    let server = Server::start().await;
+    let (alice, bob, room) = chat(&server).await;
+    let other = room_of(&alice, &bob).await;
+    let rules = bob.get("/_matrix/client/v3/pushrules/").await.expect_ok();
+    set_pusher(&bob, TOPIC).await;
+    let mut phone = Phone::subscribe(server.address(), TOPIC, "none").await.unwrap();
+
+    mute_until(&bob, &room, FAR_FUTURE_MS).await;
+    alice.send_text(&room, "muted").await;
+    let everybody = json!({"msgtype": "m.text", "body": "@room", "m.mentions": {"room": true}});
+    alice.send(&room, "m.room.message", everybody).await;
+    let elsewhere = alice.send_text(&other, "elsewhere").await;
+    assert_eq!(notification(&phone.next().await)["event_id"], elsewhere);
+
+    // The end is moved to a time between the muted messages and the next one.
+    tokio::time::sleep(Duration::from_millis(2)).await;
+    let marker = alice.send(&other, "org.example.marker", json!({})).await;
+    let marker = alice.get(&room_path(&other, &format!("event/{marker}"))).await.expect_ok();
+    mute_until(&bob, &room, marker["origin_server_ts"].as_u64().unwrap()).await;
+    let afterwards = alice.send_text(&room, "afterwards").await;
+    assert_eq!(notification(&phone.next().await)["event_id"], afterwards);
+
+    // A phone that was offline is not told of the muted messages either.
+    let missed = poll(&server, TOPIC, "all").await;
+    let missed: Vec<_> = missed.iter().map(|message| notification(message)["event_id"].clone()).collect();
+    assert_eq!(missed, [elsewhere, afterwards]);
+    assert_eq!(bob.get("/_matrix/client/v3/pushrules/").await.expect_ok(), rules);
+}
+
 #[tokio::test]
 async fn an_alert_rings_despite_all_settings_and_is_answered_with_a_button() {
     let server = Server::start().await;
@@ -171,7 +210,7 @@ async fn an_alert_rings_despite_all_settings_and_is_answered_with_a_button() {
     assert_eq!(created["link"], format!("ntfy://{}/{topic}?secure=false", server.address()));
     publish(&server, &format!("/{topic}"), b"forged").await.expect_error(404, "M_UNRECOGNIZED");
     set_pusher(&anna, TOPIC).await;
-    set_quiet_hours(&anna, json!({"until": 4_000_000_000_000_u64})).await;
+    set_quiet_hours(&anna, json!({"until": FAR_FUTURE_MS})).await;
     let master = "/_matrix/client/v3/pushrules/global/override/.m.rule.master/enabled";
     anna.put(master, json!({"enabled": true})).await.expect_ok();
     let mut app = Phone::subscribe(server.address(), TOPIC, "none").await.unwrap();

@@ -115,6 +115,8 @@ async fn user_settings_are_copied_when_a_room_is_replaced_manually() {
     alice.put(&format!("{}/m.favourite", tag(&old)), json!({ "order": 0.5 })).await.expect_ok();
     let rule = format!("/_matrix/client/v3/pushrules/global/room/{}", segment(&old));
     alice.put(&rule, json!({ "actions": [] })).await.expect_ok();
+    let mute = |room: &str| tag(room).replace("/tags", "/account_data/io.alphorn.mute");
+    alice.put(&mute(&old), json!({ "until": 1 })).await.expect_ok();
     let predecessor = json!({ "room_id": old, "event_id": "$last" });
     let new = alice.create_room(json!({ "creation_content": { "predecessor": predecessor } })).await;
     let other = alice.create_room(json!({})).await;
@@ -122,6 +124,7 @@ async fn user_settings_are_copied_when_a_room_is_replaced_manually() {
         alice.send_state(&old, "m.room.tombstone", "", json!({ "replacement_room": replacement })).await;
     }
     assert!(alice.get(&tag(&new)).await.expect_ok()["tags"]["m.favourite"].is_object());
+    assert_eq!(alice.get(&mute(&new)).await.expect_ok()["until"], 1);
     let rule = format!("/_matrix/client/v3/pushrules/global/room/{}", segment(&new));
     alice.get(&rule).await.expect_ok();
     assert_eq!(

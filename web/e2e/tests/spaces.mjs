@@ -105,6 +105,33 @@ export const tests = {
         await b.waitForSelector(".cmp textarea");
     },
 
+    "a mute shows its end on all devices, and ends by itself": async ({ server, browser }) => {
+        const anna = await server.person("anna", { shown: "Anna Meier" });
+        const [a, b] = [await browser.visit(server), await browser.visit(server)];
+        await signIn(a, anna);
+        await make(a, "Ward 4B", { encrypted: false });
+        await signIn(b, anna);
+        const bell = '.rrow:has-text("Ward 4B") [aria-label="Muted"]';
+
+        await a.click('.rrow:has-text("Ward 4B")', { button: "right" });
+        const request = a.waitForRequest((one) => one.url().endsWith("/io.alphorn.mute"));
+        await a.click('[role^="menuitem"]:has-text("Off for 8 hours")');
+        await b.waitForSelector(bell);
+        await a.click('.main > header button[aria-label="Details"]');
+        await a.waitForSelector('.details-head:has-text("Muted until")');
+        await a.click('.tiles button:has-text("Notify")');
+        await a.waitForSelector('[role^="menuitem"][aria-checked="true"]:has-text("Muted until")');
+        await look(a, "timed-mute");
+        await b.reload();
+        await b.waitForSelector(bell);
+
+        // Instead of waiting for hours, the test moves the end.
+        const sent = await request;
+        const headers = { authorization: (await sent.allHeaders()).authorization };
+        await fetch(sent.url(), { method: "PUT", headers, body: JSON.stringify({ until: Date.now() + 3_000 }) });
+        for (const page of [a, b]) await page.waitForSelector(bell, { state: "detached" });
+    },
+
     "rooms are tagged in the list, and found with the quick switcher": inOrganisation(async ({ server, browser }) => {
         const anna = await server.person("anna", { shown: "Anna Meier" });
         await server.person("beat", { shown: "Beat Lüthi" });
@@ -120,7 +147,7 @@ export const tests = {
         await a.waitForSelector('.sec:has-text("Favourites")');
         await mark("Technical services", "Low priority");
         await a.waitForSelector('.sec:has-text("Low priority")');
-        await mark("Emergency department", "Off");
+        await mark("Emergency department", "Off until I turn it on");
         await a.waitForSelector('.rrow:has-text("Emergency department") [aria-label="Muted"]');
         await look(a, "list-sections");
         await a.keyboard.press("Control+k");

@@ -8,6 +8,7 @@ mod notification;
 mod pusher;
 mod quiet_hours;
 mod records;
+mod timed_mute;
 mod web_push;
 
 pub use badge::Badges;
@@ -18,6 +19,7 @@ pub use pusher::{
 };
 pub use quiet_hours::is_quiet;
 pub use records::{PushRecords, read_records, record_notifications};
+pub use timed_mute::TIMED_MUTE;
 pub use web_push::{
     ACTIVATION_MS_MAX, AUTH_PURPOSE, WebPushKeys, activation_token, is_listed_service, vapid_authorization,
     vapid_public_key,

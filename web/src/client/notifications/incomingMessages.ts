@@ -64,7 +64,8 @@ export class IncomingMessages {
         if (!preview) return;
         // Evaluated again, because mentions are only known after decryption.
         const actions = this.client.getPushActionsForEvent(event, true);
-        const notify = actions?.notify === true;
+        const isMuted = notificationLevel(this.client, room.roomId) === "none";
+        const notify = actions?.notify === true && !isMuted;
         const one: IncomingMessage = {
             roomId: room.roomId,
             roomName: cleanName(room.name, localpart(room.roomId)),
@@ -74,13 +75,10 @@ export class IncomingMessages {
             preview,
             alert: sender === `@_alerts:${this.client.getDomain()}` ? alertOf(event) : undefined,
             notify,
-            highlight: actions?.tweaks?.highlight === true,
+            highlight: actions?.tweaks?.highlight === true && !isMuted,
             critical: priorityOf(room, event) === "critical",
             // Muted rooms stay silent, even for priority messages.
-            priority:
-                priorityOf(room, event) !== null &&
-                (notify || hasPriorityMark(event)) &&
-                notificationLevel(this.client, room.roomId) !== "none",
+            priority: priorityOf(room, event) !== null && (notify || hasPriorityMark(event)) && !isMuted,
         };
         for (const listener of this.#listeners) listener(one);
     }

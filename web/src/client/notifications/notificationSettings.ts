@@ -4,6 +4,7 @@ import { parseQuietHours, QUIET_DEFAULT, type QuietHours } from "../../model/not
 import { Store } from "../../model/store.ts";
 import { withFailure } from "../request.ts";
 import { logged } from "../../model/failureLog.ts";
+import { TimedMutes } from "./timedMutes.ts";
 
 const QUIET_HOURS_TYPE = "io.alphorn.quiet_hours";
 
@@ -37,11 +38,15 @@ const DEFAULTS: NotificationSettingsView = {
 };
 
 export class NotificationSettings extends Store<NotificationSettingsView> {
+    readonly timedMutes: TimedMutes;
+
     constructor(private readonly client: MatrixClient) {
         super(DEFAULTS);
+        this.timedMutes = new TimedMutes(client);
     }
 
     start(): void {
+        this.timedMutes.start();
         this.client.on(ClientEvent.AccountData, (event) => {
             if (event.getType() === "m.push_rules" || event.getType() === QUIET_HOURS_TYPE) this.#update();
             // Earlier versions stored no time zone.

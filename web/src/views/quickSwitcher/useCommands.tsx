@@ -13,13 +13,14 @@ import {
     Sun,
     type LucideIcon,
 } from "lucide-react";
-import { setNotificationLevel } from "../../client/notifications/notificationLevel.ts";
+import { notificationLevel, setNotificationLevel, unmute } from "../../client/notifications/notificationLevel.ts";
 import { appearance } from "../../design/appearance.ts";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
 import { router } from "../router.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { shortcutsOpen, newConversationOpen } from "./quickSwitcherStore.ts";
+import { showError } from "../showError.ts";
 
 export interface Command {
     id: string;
@@ -55,10 +56,13 @@ export function useCommands(): Command[] {
                   id: "mute",
                   label: t(room.muted ? "jump.unmute" : "jump.mute"),
                   icon: room.muted ? Bell : BellOff,
-                  run: () =>
-                      void setNotificationLevel(client.sdk, room.id, room.muted ? "usual" : "none").catch(
-                          () => undefined,
-                      ),
+                  run: () => {
+                      const change =
+                          notificationLevel(client.sdk, room.id) === "none"
+                              ? unmute(client.sdk, room.id)
+                              : setNotificationLevel(client.sdk, room.id, room.muted ? "usual" : "none");
+                      change.catch(showError);
+                  },
               },
           ]
         : [];

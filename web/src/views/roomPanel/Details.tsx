@@ -23,7 +23,7 @@ import { KnockList } from "./KnockList.tsx";
 import { LeaveDialog } from "../rooms/LeaveDialog.tsx";
 import { MembersPage, MemberRow } from "./Members.tsx";
 import { MoreMenu } from "./MoreMenu.tsx";
-import { NotificationMenu } from "../rooms/NotificationMenu.tsx";
+import { MuteEnd, NotificationMenu } from "../rooms/NotificationMenu.tsx";
 import { PanelFrame } from "./PanelFrame.tsx";
 import { togglePanel } from "../state/panelState.ts";
 import { isLarge } from "../../model/roomSummary.ts";
@@ -157,6 +157,7 @@ function Head({ room }: { room: RoomDetails }) {
                 <Name of={room.name} />
             </h3>
             {summary?.person && <PersonLine few userId={summary.person} className="sm muted" />}
+            <MuteEnd roomId={room.id} />
             {room.topic && (
                 <p className="sm muted details-topic">
                     <bdi>{room.topic}</bdi>

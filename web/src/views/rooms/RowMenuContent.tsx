@@ -1,13 +1,12 @@
 import { Menu } from "@base-ui/react/menu";
 import { ArrowDown, Bell, Check, LogOut, MailOpen, Settings, Star } from "lucide-react";
 import { useMemo, useRef, type ReactNode } from "react";
-import { notificationLevel, setNotificationLevel } from "../../client/notifications/notificationLevel.ts";
 import { RoomTags } from "../../client/rooms/roomTags.ts";
 import { useCloseOnBack } from "../../design/closeOnBack.ts";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
 import { openRoomSettings } from "../state/roomSettingsStore.ts";
-import { LEVELS } from "./NotificationMenu.tsx";
+import { useNotificationChoices } from "./NotificationMenu.tsx";
 import { showError } from "../showError.ts";
 import { useTranslation } from "../useTranslation.ts";
 
@@ -34,10 +33,10 @@ export default function RowMenuContent({
     const room = useStore(client.rooms).find((one) => one.id === place.roomId);
     const anchor = useMemo(() => ({ getBoundingClientRect: () => new DOMRect(place.x, place.y, 0, 0) }), [place]);
     const opened = useRef(performance.now());
+    const notificationChoices = useNotificationChoices(place.roomId);
     useCloseOnBack(true, onClose);
     if (!room) return null;
     const marks = new RoomTags(client.sdk);
-    const level = notificationLevel(client.sdk, room.id);
     const act = (promise: Promise<void>): void => {
         onClose();
         promise.catch(showError);
@@ -70,13 +69,16 @@ export default function RowMenuContent({
                             {t(room.markedUnread ? "details.read" : "details.unread")}
                         </Menu.Item>
                         <Menu.Separator className="menu-line" />
-                        {LEVELS.map(([value, key]) => (
+                        {notificationChoices.map(({ label, checked, onSelect }) => (
                             <Switch
-                                key={value}
-                                label={t(key)}
+                                key={label}
+                                label={label}
                                 icon={<Bell className="i" aria-hidden="true" />}
-                                on={value === level}
-                                onSelect={() => act(setNotificationLevel(client.sdk, room.id, value))}
+                                on={checked}
+                                onSelect={() => {
+                                    onClose();
+                                    onSelect();
+                                }}
                             />
                         ))}
                         <Menu.Separator className="menu-line" />

@@ -1,7 +1,7 @@
 //! Copies a user's settings for a room to its replacement. Specification: Client-Server API, "Room Upgrades", server
 //! behaviour (when a user joins the new room).
 
-use alphorn_engine::ReadError;
+use alphorn_engine::{ReadError, push::TIMED_MUTE};
 use alphorn_http::App;
 use alphorn_model::fact::{AccountFact, Fact};
 use alphorn_model::{Aggregate, OwnedRoomId, OwnedUserId, RawJson, Refusal, RoomId};
@@ -26,7 +26,7 @@ pub(crate) fn predecessor(reader: &Reader<'_>, room: &RoomRow) -> Result<Option<
     Ok((tombstone.as_deref() == Some(room.room_id.as_str())).then_some(old))
 }
 
-/// Copies push rules, tags and the direct chat flag. Existing settings of the new room are preserved.
+/// Copies push rules, tags, a timed mute and the direct chat flag. Existing settings of the new room are preserved.
 pub(crate) async fn inherit(
     app: &App,
     user: &OwnedUserId,
@@ -51,10 +51,12 @@ pub(crate) async fn inherit(
             {
                 set(None, "m.direct", direct);
             }
-            if reader.account_datum(&name, new.as_str(), "m.tag")?.is_none()
-                && let Some(tags) = reader.account_datum(&name, old.as_str(), "m.tag")?
-            {
-                set(Some(&new), "m.tag", tags);
+            for kind in ["m.tag", TIMED_MUTE] {
+                if reader.account_datum(&name, new.as_str(), kind)?.is_none()
+                    && let Some(content) = reader.account_datum(&name, old.as_str(), kind)?
+                {
+                    set(Some(&new), kind, content);
+                }
             }
             Ok((facts, ()))
         })

@@ -13,6 +13,7 @@ use super::{
     notification::{Candidate, Notification},
     pusher::{Pusher, PusherKind},
     quiet_hours::is_quiet,
+    timed_mute::muted_until,
 };
 use crate::{
     Engine, ReadError,
@@ -31,9 +32,10 @@ pub(super) fn notifications(
         return Ok(Vec::new());
     };
 
-    // Quiet hours are those of the call's start, so that a device that rang also stops.
+    // Quiet hours and timed mutes are those of the call's start, so that a device that rang also stops.
     if call.outcome == CallOutcome::Made
         || is_quiet(reader, user, call.at)?
+        || muted_until(reader, user, &call.room_id)? > call.at
         || engine.unread().mutes(reader, &user_id, &call.room_id)?
         || reader.account(user)?.is_some_and(|account| account.locked || account.deactivated)
     {

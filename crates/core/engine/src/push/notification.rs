@@ -10,6 +10,7 @@ use super::{
     content::content,
     pusher::{Pusher, PusherKind},
     quiet_hours::is_quiet,
+    timed_mute::muted_until,
     web_push::{ACTIVATION_MS_MAX, PLAINTEXT_BYTES_MAX, activation_token},
 };
 use crate::{
@@ -197,7 +198,7 @@ impl<'a> Candidate<'a> {
         Ok(Some(self.with_fields(Arc::clone(&pusher), json!({ "content": content }))))
     }
 
-    /// Applies a user's push rules and quiet hours; `None` if the user is not notified.
+    /// Applies a user's push rules, quiet hours and timed mute; `None` if the user is not notified.
     fn verdict(&self, user: &str) -> Result<Option<Verdict>, ReadError> {
         let Self { engine, reader, room, event, .. } = *self;
         let view = View::new(reader, user, "", 0);
@@ -220,6 +221,9 @@ impl<'a> Candidate<'a> {
         if !is_priority && (!outcome.notify || is_quiet(reader, user.as_str(), engine.now_ms())?) {
             return Ok(None);
         }
+        if self.mark != Some(Mark::Alert) && self.is_muted(user.as_str())? {
+            return Ok(None);
+        }
         let mut tweaks = Map::new();
         for action in &outcome.actions {
             if let Ok(Value::Object(action)) = serde_json::to_value(action)
@@ -238,6 +242,15 @@ impl<'a> Candidate<'a> {
         let is_encrypted = self.head.event_type == "m.room.encrypted";
         let is_urgent = is_priority || is_encrypted || outcome.highlight || tweaks.contains_key("sound");
         Ok(Some(Verdict { user, event: visible_event, tweaks, is_urgent, is_priority }))
+    }
+
+    /// Returns true if the event arrived before a timed mute ended. It stays silent for a phone that connects afterwards.
+    fn is_muted(&self, user: &str) -> Result<bool, ReadError> {
+        let until = muted_until(self.reader, user, &self.room.room_id)?;
+        if until == 0 {
+            return Ok(false);
+        }
+        Ok(self.reader.record(self.event.position.seq())?.is_some_and(|record| record.time < until))
     }
 
     /// Returns true for an urgent alert that must make no sound, such as a lockdown.

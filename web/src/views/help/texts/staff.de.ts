@@ -341,8 +341,8 @@ export const topics: StaffTopics = {
             "Wählen Sie unter {notifications.quiet} eine Dauer oder tägliche Zeiten.",
             {
                 computer:
-                    "Soll nur ein Chat stumm sein, klicken Sie in der Liste mit der rechten Maustaste darauf und wählen Sie {details.levelNone}.",
-                phone: "Soll nur ein Chat stumm sein, halten Sie ihn in der Liste gedrückt und wählen Sie {details.levelNone}.",
+                    "Soll nur ein Chat stumm sein, klicken Sie in der Liste mit der rechten Maustaste darauf und wählen Sie eine Dauer, etwa {details.muteShift}.",
+                phone: "Soll nur ein Chat stumm sein, halten Sie ihn in der Liste gedrückt und wählen Sie eine Dauer, etwa {details.muteShift}.",
             },
         ],
         pictureAlt: "Die Liste der Chats",

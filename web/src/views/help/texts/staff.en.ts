@@ -333,8 +333,9 @@ export const topics: StaffTopics = {
             "Open {settings.notifications}.",
             "Under {notifications.quiet}, choose a duration or daily times.",
             {
-                computer: "To mute just one chat, right-click it in the list and choose {details.levelNone}.",
-                phone: "To mute just one chat, touch and hold it in the list and choose {details.levelNone}.",
+                computer:
+                    "To mute just one chat, right-click it in the list and choose for how long, such as {details.muteShift}.",
+                phone: "To mute just one chat, touch and hold it in the list and choose for how long, such as {details.muteShift}.",
             },
         ],
         pictureAlt: "The list of chats",

@@ -341,8 +341,8 @@ export const topics: StaffTopics = {
             "Sous {notifications.quiet}, choisissez une durée ou un horaire quotidien.",
             {
                 computer:
-                    "Pour mettre une seule discussion en sourdine, faites un clic droit dessus dans la liste et choisissez {details.levelNone}.",
-                phone: "Pour mettre une seule discussion en sourdine, appuyez longuement dessus dans la liste et choisissez {details.levelNone}.",
+                    "Pour mettre une seule discussion en sourdine, faites un clic droit dessus dans la liste et choisissez une durée, par exemple {details.muteShift}.",
+                phone: "Pour mettre une seule discussion en sourdine, appuyez longuement dessus dans la liste et choisissez une durée, par exemple {details.muteShift}.",
             },
         ],
         pictureAlt: "La liste des discussions",

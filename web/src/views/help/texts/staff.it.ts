@@ -335,8 +335,8 @@ export const topics: StaffTopics = {
             "In {notifications.quiet} scegli una durata o un orario quotidiano.",
             {
                 computer:
-                    "Per silenziare una sola chat, selezionala nell’elenco con il tasto destro e scegli {details.levelNone}.",
-                phone: "Per silenziare una sola chat, tienila premuta nell’elenco e scegli {details.levelNone}.",
+                    "Per silenziare una sola chat, selezionala nell’elenco con il tasto destro e scegli una durata, per esempio {details.muteShift}.",
+                phone: "Per silenziare una sola chat, tienila premuta nell’elenco e scegli una durata, per esempio {details.muteShift}.",
             },
         ],
         pictureAlt: "L’elenco delle chat",
