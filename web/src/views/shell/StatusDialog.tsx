@@ -18,6 +18,7 @@ const PRESETS: readonly (readonly [string, TranslationKey])[] = [
     ["🩺", "shell.statusSurgery"],
     ["📅", "shell.statusMeeting"],
     ["☕", "shell.statusBreak"],
+    ["🌙", "shell.statusOffDuty"],
     ["🏠", "shell.statusHome"],
     ["🌴", "shell.statusHoliday"],
 ];
@@ -26,6 +27,7 @@ const DURATIONS: readonly (readonly [number, TranslationKey])[] = [
     [30, "shell.halfHour"],
     [60, "shell.oneHour"],
     [240, "shell.fourHours"],
+    [720, "shell.twelveHours"],
 ];
 
 export default function StatusDialog({ onClose }: { onClose: () => void }) {
