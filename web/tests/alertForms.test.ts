@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { listedTitle } from "../src/client/alerts/plans.ts";
 import { fromAlarmDraft, toAlarmDraft } from "../src/client/alerts/alarmNumbers.ts";
 import type { Plan, Schemas } from "../src/client/alerts/api.ts";
 import {
@@ -87,3 +88,10 @@ test("the PIN of an alarm number stays unless it is replaced or switched off", (
     expect(fromAlarmDraft({ ...draft, pin: "1234" }).pin).toBe("1234");
     expect(fromAlarmDraft({ ...draft, pin: "1234", asksPin: false }).pin).toBe("");
 });
+
+test.each([
+    ["Evacuate {place}", "Evacuate …"],
+    ["{building}: fire on {floor}", "…: fire on …"],
+    ["{what}", "what…"],
+    ["All clear", "All clear"],
+])("the template %s is listed as %s", (title, listed) => expect(listedTitle({ title })).toBe(listed));

@@ -1,6 +1,6 @@
 // @vitest-environment jsdom
 import { beforeAll, expect, test, vi } from "vitest";
-import { language } from "../src/i18n/i18n.ts";
+import { language, t } from "../src/i18n/i18n.ts";
 import { AuditPage } from "../src/views/admin/audit/AuditPage.tsx";
 import { useAdministrator } from "../src/views/shell/useAdministrator.ts";
 import { render } from "./render.tsx";
@@ -36,4 +36,21 @@ test.each([
 
     const targets = [...page.querySelectorAll(".target")].map((one) => one.textContent);
     expect(targets).toEqual([first, "Nights", "Nights", "Late shift", "Porters", "A1"]);
+});
+
+test("an administrator sees the names of rooms, and the id of one that is gone", async () => {
+    const rooms: Record<string, object> = { "!ward": { name: "Ward 4" }, "!direct": { name: null } };
+    const targets = ["!ward", "!gone", "!direct", "!ward"];
+    const acts = targets.map((target, entry) => ({ ...entries[0], action: "rooms.close", entry, target }));
+    vi.mocked(useAdministrator).mockReturnValue(true);
+    admin.call.mockImplementation(async (_method, address, { path }) => {
+        if (address === "/audit") return { entries: acts, next: null };
+        if (!rooms[path.room_id]) throw new Error("not found");
+        return { room: rooms[path.room_id] };
+    });
+
+    const { page } = await render(<AuditPage />, { session: { userId: "@anna:test" } });
+
+    const shown = [...page.querySelectorAll(".target")].map((one) => one.textContent);
+    expect(shown).toEqual(["Ward 4", "!gone", t("adminRooms.unnamed"), "Ward 4"]);
 });

@@ -9,6 +9,14 @@ export function blanksOf({ title, text }: Pick<Plan, "title" | "text">): string[
     return [...new Set([title, text].flatMap((part) => [...part.matchAll(BLANK)].map((match) => match[1]!)))];
 }
 
+/** The title of a template in a list: "Evacuate …" for "Evacuate {place}". */
+export function listedTitle({ title }: Pick<Plan, "title">): string {
+    const short = title.replace(BLANK, "…");
+
+    // A title that consists of blanks keeps their names.
+    return /[\p{L}\p{N}]/u.test(short) ? short : title.replace(BLANK, "$1…");
+}
+
 export function fillBlanks(plan: Plan, values: ReadonlyMap<string, string>): Plan {
     const fill = (text: string) => text.replace(BLANK, (blank, name: string) => values.get(name)?.trim() || blank);
     const translations = plan.translations?.map((one) => ({ ...one, title: fill(one.title), text: fill(one.text) }));

@@ -58,6 +58,8 @@ export function targetsGroup({ action }: Entry): boolean {
     return auditArea(action) === "groups" || /^directory\.(link_group|unlink_group|group_rules)$/.test(action);
 }
 
+export const targetsRoom = ({ target }: { target?: string | null }): boolean => target?.startsWith("!") === true;
+
 export type Period = "all" | "day" | "week" | "month";
 
 /** The beginning of the selected period. */

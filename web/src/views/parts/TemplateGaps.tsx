@@ -1,4 +1,5 @@
 /** The templates that leave people out, and what to do about it. */
+import { listedTitle } from "../../client/alerts/plans.ts";
 import type { Schemas } from "../../client/alerts/api.ts";
 import { Name } from "../../design/Name.tsx";
 import { Link } from "../Link.tsx";
@@ -26,7 +27,7 @@ export function TemplateGaps({ runs }: { runs?: Run[] }) {
     return runs?.filter(hasGap).map((run) => (
         <p key={run.id} className="sm">
             <Link to={{ page: "alerts", section: "templates", item: run.id }}>
-                <Name of={run.title} className="b" />
+                <Name of={listedTitle(run)} className="b" />
             </Link>
             <br />
             {advice(run)}

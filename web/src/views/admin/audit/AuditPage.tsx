@@ -9,6 +9,7 @@ import {
     auditName,
     periodStart,
     targetsGroup,
+    targetsRoom,
     type Period,
 } from "../../../model/admin/audit.ts";
 import { formatLifetime } from "../../../model/messageLifetime.ts";
@@ -159,9 +160,9 @@ function EntryDetails({ entry }: { entry: AuditEntry }) {
         <dl className="kv audit-more">
             <dt>{t("audit.entry")}</dt>
             <dd className="mono">{formatCount(entry.entry, language)}</dd>
-            {targetsGroup(entry) && (
+            {(targetsGroup(entry) || targetsRoom(entry)) && (
                 <>
-                    <dt>{t("audit.groupId")}</dt>
+                    <dt>{t(targetsRoom(entry) ? "audit.roomId" : "audit.groupId")}</dt>
                     <dd className="mono">{entry.target}</dd>
                 </>
             )}

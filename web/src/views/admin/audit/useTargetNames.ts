@@ -1,8 +1,12 @@
-/** The audit log refers to groups by their ids, which mean nothing to a reader. */
+/** The audit log refers to groups and rooms by their ids, which mean nothing to a reader. */
+import { useRef } from "react";
 import { adminApiOf, type AdminApi, type AuditEntry } from "../../../client/admin/admin.ts";
-import { targetsGroup } from "../../../model/admin/audit.ts";
+import { targetsGroup, targetsRoom } from "../../../model/admin/audit.ts";
+import { logged } from "../../../model/failureLog.ts";
+import { cleanName } from "../../../model/names.ts";
 import { useServerData } from "../../data/useServerData.ts";
 import { useAdministrator } from "../../shell/useAdministrator.ts";
+import { useTranslation } from "../../useTranslation.ts";
 
 const PAGES_MAX = 25;
 
@@ -18,6 +22,26 @@ async function fetchGroupNames(admin: AdminApi): Promise<Map<string, string>> {
     return names;
 }
 
+/** The names by room id. A room that the server no longer knows has none, and neither has any for an auditor. */
+function useRoomNames(entries: readonly AuditEntry[]): ReadonlyMap<string, string> {
+    const t = useTranslation();
+    const names = useRef(new Map<string, string>()).current;
+    const ids = useAdministrator() ? [...new Set(entries.filter(targetsRoom).map((one) => one.target!))] : [];
+
+    useServerData(adminApiOf, `room names ${ids.join()}`, async (admin) => {
+        for (const id of ids) {
+            if (names.has(id)) continue;
+
+            const found = await admin
+                .call("get", "/rooms/{room_id}", { path: { room_id: id } })
+                .catch(logged("useTargetNames", null));
+            if (found) names.set(id, cleanName(found.room.name || found.room.canonical_alias, t("adminRooms.unnamed")));
+        }
+    });
+
+    return names;
+}
+
 function recordedName({ action, details, refused }: AuditEntry): string | undefined {
     const isRefusedName = refused && action === "groups.rename";
     return !isRefusedName && typeof details.name === "string" ? details.name : undefined;
@@ -30,8 +54,11 @@ export function useTargetNames(entries: readonly AuditEntry[]): (entry: AuditEnt
     const { value: current } = useServerData(adminApiOf, `group names ${needsList}`, async (admin) =>
         needsList ? fetchGroupNames(admin) : null,
     );
+    const rooms = useRoomNames(entries);
+
     return (entry) => {
         const id = entry.target ?? "";
+        if (targetsRoom(entry)) return rooms.get(id) ?? id;
         if (!targetsGroup(entry)) return id;
         const others = aboutGroups.filter((one) => one.target === id);
         return recordedName(entry) ?? current?.get(id) ?? others.map(recordedName).find(Boolean) ?? id;

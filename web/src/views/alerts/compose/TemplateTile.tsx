@@ -1,5 +1,6 @@
 /** A template as a large button. */
 import { Plus } from "lucide-react";
+import { listedTitle } from "../../../client/alerts/plans.ts";
 import type { Plan } from "../../../client/alerts/api.ts";
 import { Link } from "../../Link.tsx";
 import { useTranslation } from "../../useTranslation.ts";
@@ -32,7 +33,7 @@ export function TemplateTile({
                 </span>
             )}
             <b className="grow" dir="auto">
-                {plan?.title ?? t("alerts.fromScratch")}
+                {plan ? listedTitle(plan) : t("alerts.fromScratch")}
             </b>
             {digit && <kbd>{digit}</kbd>}
         </Link>

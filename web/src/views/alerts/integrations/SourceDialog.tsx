@@ -1,7 +1,7 @@
 /** The settings of a source. */
 import { useState } from "react";
 import type { AlertsApi, Schemas, Target } from "../../../client/alerts/api.ts";
-import { unusedId } from "../../../client/alerts/plans.ts";
+import { unusedId, listedTitle } from "../../../client/alerts/plans.ts";
 import { Field } from "../../../design/Field.tsx";
 import { SYSTEMS, systemName, type IssuedToken } from "./SourceSetup.tsx";
 import { useClient } from "../../ClientContext.ts";
@@ -137,7 +137,7 @@ function TemplateField({
     const t = useTranslation();
     const choices = useServerData(alertsApiOf, "choices", (api) => api.choices()).value;
     const templates = useServerData(alertsApiOf, "templates", (api) => api.templates()).value?.templates ?? [];
-    const options = templates.filter((one) => one.can_send).map((one) => [one.id, one.plan.title] as const);
+    const options = templates.filter((one) => one.can_send).map((one) => [one.id, listedTitle(one.plan)] as const);
     const plan = templates.find((one) => one.id === id)?.plan;
     const shown = id ? plan?.steps[0]?.audience : audience;
     return (

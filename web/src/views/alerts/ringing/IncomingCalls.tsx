@@ -1,4 +1,5 @@
 /** The part of the phone system's form about calling back, and about numbers that raise an alert. */
+import { listedTitle } from "../../../client/alerts/plans.ts";
 import { toAlarmDraft, type AlarmDraft } from "../../../client/alerts/alarmNumbers.ts";
 import type { Template } from "../../../client/alerts/api.ts";
 import { Button } from "../../../design/Button.tsx";
@@ -79,7 +80,7 @@ function AlarmFields({ alarm, templates, onChange, onRemove }: AlarmProps) {
             <Select
                 label={t("ringing.alarmTemplate")}
                 value={alarm.template}
-                options={[["", "—"], ...usable.map(({ id, plan }) => [id, plan.title] as const)]}
+                options={[["", "—"], ...usable.map(({ id, plan }) => [id, listedTitle(plan)] as const)]}
                 onChange={(template) => onChange({ template })}
             />
             <Field

@@ -1,5 +1,6 @@
 /** Places: computers and phones that ring for the people near them. */
 import { useId, useState } from "react";
+import { listedTitle } from "../../../client/alerts/plans.ts";
 import type { AlertsApi, Schemas } from "../../../client/alerts/api.ts";
 import { Button } from "../../../design/Button.tsx";
 import { Dialog } from "../../../design/Dialog.tsx";
@@ -150,7 +151,10 @@ function PlaceDialog({
             <Select
                 label={t("ringing.helpButton")}
                 value={place.help_template ?? ""}
-                options={[["", t("ringing.noButton")], ...usable.map(({ id, plan }) => [id, plan.title] as const)]}
+                options={[
+                    ["", t("ringing.noButton")],
+                    ...usable.map(({ id, plan }) => [id, listedTitle(plan)] as const),
+                ]}
                 onChange={(id) => setPlace({ ...place, help_template: id || null })}
             />
             <p className="hint">{t("ringing.helpHint")}</p>

@@ -1,7 +1,7 @@
 /** Who can send, follow and prepare alerts. Administrators assign roles, and a second person confirms some changes. */
 import { useState } from "react";
 import type { Schemas, Roles, AlertsApi } from "../../../client/alerts/api.ts";
-import { SEVERITIES } from "../../../client/alerts/plans.ts";
+import { SEVERITIES, listedTitle } from "../../../client/alerts/plans.ts";
 import { Button } from "../../../design/Button.tsx";
 import { Name } from "../../../design/Name.tsx";
 import { Switch } from "../../../design/Switch.tsx";
@@ -131,7 +131,7 @@ function RolesDialog({ holder, onClose }: { holder: Holder; onClose: () => void 
     const templates = useServerData(alertsApiOf, "templates", (api) => api.templates()).value?.templates ?? [];
     const titles = new Map([
         ...initial.templates.map((id) => [id, id] as const),
-        ...templates.map(({ id, plan }) => [id, plan.title] as const),
+        ...templates.map(({ id, plan }) => [id, listedTitle(plan)] as const),
     ]);
     const severities = SEVERITIES.map((severity) => [severity, t(SEVERITY_LABELS[severity])] as const);
     const toggle = (id: string, on: boolean) =>

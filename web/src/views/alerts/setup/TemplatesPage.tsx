@@ -1,7 +1,7 @@
 /** Templates, with their editor and examples to start from. */
 import { useState } from "react";
 import type { Plan, AlertsApi } from "../../../client/alerts/api.ts";
-import { firstAudience, defaultSteps, unusedId } from "../../../client/alerts/plans.ts";
+import { firstAudience, defaultSteps, unusedId, listedTitle } from "../../../client/alerts/plans.ts";
 import { Button } from "../../../design/Button.tsx";
 import { ErrorLine, ErrorText } from "../../ErrorLine.tsx";
 import { router } from "../../router.ts";
@@ -168,7 +168,7 @@ function TemplateEditor({ id, initial }: { id?: string; initial: Plan }) {
                         submit={(api) => api.deleteTemplate(id).then(showList)}
                         onClose={() => setDeleting(false)}
                     >
-                        <b>{initial.title}</b>
+                        <b>{listedTitle(initial)}</b>
                     </FormDialog>
                 )}
             </div>

@@ -1,7 +1,7 @@
 /** The authorities whose warnings are received, and their settings. */
 import { useState } from "react";
 import type { AlertsApi, Schemas } from "../../../client/alerts/api.ts";
-import { unusedId } from "../../../client/alerts/plans.ts";
+import { unusedId, listedTitle } from "../../../client/alerts/plans.ts";
 import { Button } from "../../../design/Button.tsx";
 import { Field } from "../../../design/Field.tsx";
 import { ErrorLine } from "../../ErrorLine.tsx";
@@ -116,7 +116,7 @@ function SourceDialog({ id, initial, onAddress, onClose }: Props) {
             <Select
                 label={t("onCall.template")}
                 value={template}
-                options={templates?.map((one) => [one.id, one.plan.title] as const) ?? []}
+                options={templates?.map((one) => [one.id, listedTitle(one.plan)] as const) ?? []}
                 onChange={(chosen) => set({ template: chosen })}
             />
             <p className="hint">{t(templates?.length === 0 ? "alerts.noTemplates" : "incidents.sourceTemplateHint")}</p>
