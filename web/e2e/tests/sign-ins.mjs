@@ -63,6 +63,29 @@ export const tests = {
         assert.equal(await page.locator(ANNOUNCEMENT).count(), 0, "the answer is kept");
     },
 
+    "a sign-in at a shared computer is announced calmly, and hides no warning": async ({ server, browser }) => {
+        const anna = await server.person("anna", { shown: "Anna Meier" });
+        const phone = await browser.visit(server, { width: 390, height: 844 });
+        await signIn(phone, anna);
+        const notice = phone.locator('.slot section.calm:has-text("Sign-in at a shared computer")');
+
+        const desk = await browser.visit(server);
+        await desk.check('input[name="shared"]');
+        await signIn(desk, anna);
+        await notice.waitFor();
+        assert.equal(await phone.locator(".slot .urgent").count(), 0);
+        await look(phone, "shared-sign-in");
+
+        await server.as(anna);
+        await phone.click(`${ANNOUNCEMENT} button:has-text("That was me")`);
+
+        // Anybody can tick the box, so the sign-in can be ended like any other.
+        await notice.getByRole("button", { name: "That wasn’t me" }).click();
+        await phone.fill('.dlg input[autocomplete="current-password"]', anna.password);
+        await phone.keyboard.press("Enter");
+        await phone.waitForSelector('.dlg:has-text("Device signed out")');
+    },
+
     "a sign-in with the id of a known device is announced again": async ({ server, browser }) => {
         const anna = await server.person("anna", { shown: "Anna Meier" });
         const page = await browser.visit(server, { width: 360, height: 740 });

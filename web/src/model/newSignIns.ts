@@ -1,5 +1,8 @@
 /** New sign-ins to the account: those on other devices that the person has not confirmed. Pure. */
 
+/** Ends the name of a device at a shared computer. It is only the claim of whoever has signed in. */
+export const SHARED_MARK = " · shared";
+
 export interface SignIn {
     id: string;
     /** When the device was added, in milliseconds; null if the server does not say. */
@@ -9,6 +12,8 @@ export interface SignIn {
     isCurrent: boolean;
     /** It receives keys, although the account's identity has not signed it. */
     isUnsigned?: boolean;
+    /** Its name has the `SHARED_MARK`. */
+    isShared?: boolean;
 }
 
 /** What the person has seen in earlier sessions. */
@@ -24,8 +29,9 @@ export function signInKey({ id, createdAt, signedInAt }: SignIn): string {
 }
 
 /**
- * The oldest first. `confirmed` contains the keys of the sign-ins that the user has recognised. A verified device is no
- * exception, because a stolen password verifies it. For the same reason, `seen` counts only for the time before this session.
+ * The oldest first, but shared computers last, so that their calm notice hides no warning. `confirmed` contains the keys of
+ * the sign-ins that the user has recognised. A verified device is no exception, because a stolen password verifies it. For
+ * the same reason, `seen` counts only for the time before this session.
  */
 export function newSignIns<Device extends SignIn>(
     devices: readonly Device[],
@@ -42,5 +48,5 @@ export function newSignIns<Device extends SignIn>(
     return devices
         .filter((one) => !one.isCurrent && !confirmed.has(signInKey(one)))
         .filter((one) => one.signedInAt !== null && (one.signedInAt > since || wasMissed(one)))
-        .sort((a, b) => a.signedInAt! - b.signedInAt!);
+        .sort((a, b) => Number(a.isShared ?? false) - Number(b.isShared ?? false) || a.signedInAt! - b.signedInAt!);
 }

@@ -3,6 +3,7 @@ import type { PasswordProof } from "./passwordProof.ts";
 import type { MatrixClient } from "matrix-js-sdk";
 import { CryptoEvent } from "matrix-js-sdk/lib/crypto-api/index.js";
 import { cleanName } from "../../model/names.ts";
+import { SHARED_MARK } from "../../model/newSignIns.ts";
 import { debounceOnce, Store } from "../../model/store.ts";
 import { toFailure } from "../failures.ts";
 import type { Reauthentication } from "./reauthentication.ts";
@@ -19,6 +20,8 @@ export interface Device {
     /** Null if the device has no encryption keys. */
     verified: boolean | null;
     isUnsigned: boolean;
+    /** Whoever signed in has said that it is a shared computer. */
+    isShared: boolean;
 }
 
 /** Null until the server has answered. */
@@ -54,15 +57,18 @@ export class Devices extends Store<readonly Device[] | null> {
                 const times = one as { "io.alphorn.created_ts"?: number; "io.alphorn.signed_in_ts"?: number };
                 const createdAt = times["io.alphorn.created_ts"] ?? null;
                 const status = known ? await crypto?.getDeviceVerificationStatus(me, one.device_id) : null;
+                const name = one.display_name ?? "";
+                const isShared = name.endsWith(SHARED_MARK);
                 return {
                     id: one.device_id,
-                    name: cleanName(one.display_name, one.device_id),
+                    name: cleanName(isShared ? name.slice(0, -SHARED_MARK.length) : name, one.device_id),
                     lastSeenAt: one.last_seen_ts ?? null,
                     createdAt,
                     signedInAt: times["io.alphorn.signed_in_ts"] ?? createdAt,
                     isCurrent: one.device_id === this.client.getDeviceId(),
                     verified: known ? status?.crossSigningVerified === true : null,
                     isUnsigned: status?.signedByOwner === false,
+                    isShared,
                 };
             }),
         );

@@ -14,7 +14,11 @@ export interface PhoneSignIn {
     code: string;
     url: string;
     /** Waits for the phone. Null if the code has expired, or the signal has ended the wait. */
-    finish(deviceName: string, isShared: () => boolean, signal: AbortSignal): Promise<Session | null>;
+    finish(
+        deviceName: (isShared: boolean) => string,
+        isShared: () => boolean,
+        signal: AbortSignal,
+    ): Promise<Session | null>;
 }
 
 interface DeviceAuthorization {
@@ -39,7 +43,7 @@ export async function startPhoneSignIn(): Promise<PhoneSignIn> {
         code: request.user_code,
         url: pairingUrl(new URL(request.verification_uri).origin, { code: request.user_code, secret: pairing }),
         async finish(deviceName, isShared, signal) {
-            const granted = await pollForTokens(request, deviceName, signal);
+            const granted = await pollForTokens(request, () => deviceName(isShared()), signal);
             return granted && storeSession({ ...granted, shared: isShared() }, { pairing });
         },
     };
@@ -47,19 +51,20 @@ export async function startPhoneSignIn(): Promise<PhoneSignIn> {
 
 export async function pollForTokens(
     request: DeviceAuthorization,
-    deviceName: string,
+    deviceName: () => string,
     signal: AbortSignal,
 ): ReturnType<typeof readTokens> {
     const fields = {
         grant_type: "urn:ietf:params:oauth:grant-type:device_code",
         device_code: request.device_code,
-        "io.alphorn.device_name": deviceName,
     };
     for (;;) {
         await new Promise((resolve) => setTimeout(resolve, request.interval * 1000));
         if (signal.aborted) return null;
         // The code stays valid while a node fails.
-        const response = await postForm("token", fields).catch(logged("phoneSignIn", null));
+        const response = await postForm("token", { ...fields, "io.alphorn.device_name": deviceName() }).catch(
+            logged("phoneSignIn", null),
+        );
         if (response?.ok) return readTokens(response);
         if (response?.status !== 400) continue;
         const { error } = (await response.json()) as { error?: string };

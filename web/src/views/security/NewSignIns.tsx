@@ -40,15 +40,18 @@ export default function NewSignIns() {
         if (device.verified === false && isUnlocked && (await client.devices.isLocked(device.id)))
             await client.verifications.unlockOwnDevice(device.id);
     };
+    // Shift workers sign in at shared computers every day. A thief can claim one too, so the question stays.
+    const title = t(first?.isShared ? "security.sharedSignIn" : "security.newSignIn");
+
     return (
         <>
             <KeyConsent />
             <ChangedKeys />
             {first && (
-                <section className="bar soft urgent" aria-label={t("security.newSignIn")}>
+                <section className={first.isShared ? "bar calm" : "bar soft urgent"} aria-label={title}>
                     <MonitorSmartphone className="i l" aria-hidden="true" />
                     <span className="grow">
-                        <b>{t("security.newSignIn")}</b>{" "}
+                        <b>{title}</b>{" "}
                         <Trans
                             of="security.newSignInText"
                             device={<Name of={first.name} />}
@@ -60,7 +63,11 @@ export default function NewSignIns() {
                         <Button disabled={action.busy} onClick={() => void recognise(first).catch(showError)}>
                             {t("recovery.itWasMe")}
                         </Button>
-                        <Button variant="critical" disabled={action.busy} onClick={() => void end(first)}>
+                        <Button
+                            variant={first.isShared ? undefined : "critical"}
+                            disabled={action.busy}
+                            onClick={() => void end(first)}
+                        >
                             {t("recovery.notMe")}
                         </Button>
                     </span>

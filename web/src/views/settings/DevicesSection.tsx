@@ -86,6 +86,7 @@ function Row({
                 <div className="row wrap">
                     <Name of={device.name} className="b" />
                     {device.isCurrent && <span className="tag ok">{t("security.thisDevice")}</span>}
+                    {device.isShared && <span className="tag">{t("security.sharedDevice")}</span>}
                     {device.verified === false && <span className="tag urgent">{t("settings.notConfirmed")}</span>}
                     {device.verified === null && <span className="tag">{t("settings.noKeys")}</span>}
                 </div>

@@ -20,7 +20,7 @@ const START_MS = 15_000;
 /** Opens the client as the new administrator. If that fails, the client asks for the password. */
 async function enter({ name, password }: Answers["administrator"]): Promise<void> {
     try {
-        await signIn({ user: name, password, shared: false, deviceName: deviceName() });
+        await signIn({ user: name, password, shared: false, deviceName: deviceName(false) });
     } catch (error) {
         // The server's page for the second factor is already opening.
         if (toFailure(error).kind === "given-up") return;

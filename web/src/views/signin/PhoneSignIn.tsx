@@ -24,7 +24,7 @@ export default function PhoneSignIn({ shared, onBack }: { shared: boolean; onBac
             const started = await startPhoneSignIn();
             if (left.signal.aborted) return;
             setAttempt(started);
-            const session = await started.finish(deviceName(), () => choice.current?.checked ?? shared, left.signal);
+            const session = await started.finish(deviceName, () => choice.current?.checked ?? shared, left.signal);
             if (session) await app.open(session);
             else if (!left.signal.aborted) setEnding("expired");
         };

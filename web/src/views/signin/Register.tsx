@@ -147,12 +147,13 @@ function AcceptInvitation({ code, reset, onBack }: { code: string; reset: boolea
         const fields = new FormData(event.currentTarget);
         const fault = passwordError(fields, invitee?.passwordMin ?? PASSWORD_MIN);
         if (fault) return action.fail(fault);
+        const shared = fields.get("shared") === "on";
         arrive(() =>
             acceptInvitation(
                 { code, userId: invitee?.userId ?? "" },
                 String(fields.get("password")),
-                deviceName(),
-                fields.get("shared") === "on",
+                deviceName(shared),
+                shared,
             ),
         );
     };
@@ -227,9 +228,8 @@ function NewAccount({ token, onBack }: { token: string; onBack: () => void }) {
         const fault = passwordError(fields, PASSWORD_MIN);
         if (fault) return action.fail(fault);
         const password = String(fields.get("password"));
-        arrive(() =>
-            register({ user, password, token, deviceName: deviceName(), shared: fields.get("shared") === "on" }),
-        );
+        const shared = fields.get("shared") === "on";
+        arrive(() => register({ user, password, token, deviceName: deviceName(shared), shared }));
     };
     return (
         <SignInFrame onSubmit={submit}>

@@ -2,6 +2,7 @@
 import { useEffect, useState } from "react";
 import { toFailure } from "../../client/failures.ts";
 import { signInByScan, type ScannedAccount } from "../../client/keyring/qrSignIn/scanned.ts";
+import { isSharedComputer } from "../../client/session/sharedComputer.ts";
 import { Button } from "../../design/Button.tsx";
 import type { TranslationKey } from "../../i18n/i18n.ts";
 import { app } from "../app.ts";
@@ -23,7 +24,7 @@ export default function ScannedSignIn({ onBack }: { onBack: () => void }) {
 
     useEffect(() => {
         const left = new AbortController();
-        signInByScan(location.hash.split("/")[2] ?? "", deviceName(), setDigits, left.signal).then(
+        signInByScan(location.hash.split("/")[2] ?? "", deviceName(isSharedComputer()), setDigits, left.signal).then(
             setAccount,
             (cause: unknown) => {
                 const { kind } = toFailure(cause);

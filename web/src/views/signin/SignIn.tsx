@@ -94,7 +94,7 @@ function PasswordForm({ ended, again, onPage }: { ended: boolean; again?: Sessio
         const shared = again?.shared ?? fields.get("shared") === "on";
         void leaving.run(async () => {
             if (!again) await ensureFreeSpace();
-            await goToSignInPage({ user, shared, provider, deviceName: deviceName(), deviceId: again?.deviceId });
+            await goToSignInPage({ user, shared, provider, deviceName: deviceName(shared), deviceId: again?.deviceId });
         });
     };
     const hasPasswords = options?.passwords ?? true;
@@ -107,10 +107,12 @@ function PasswordForm({ ended, again, onPage }: { ended: boolean; again?: Sessio
         const shared = again?.shared ?? fields.get("shared") === "on";
         setHome(null);
         void action.run(() =>
-            app.signIn({ user, password, shared, deviceName: deviceName(), previousSession: again }).catch((error) => {
-                if (!(error instanceof MovedFailure)) throw error;
-                setHome(error.home);
-            }),
+            app
+                .signIn({ user, password, shared, deviceName: deviceName(shared), previousSession: again })
+                .catch((error) => {
+                    if (!(error instanceof MovedFailure)) throw error;
+                    setHome(error.home);
+                }),
         );
     };
     if (resetting) return <ResetPassword onBack={() => setResetting(false)} />;

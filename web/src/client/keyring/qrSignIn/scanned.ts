@@ -33,7 +33,7 @@ export async function signInByScan(
         });
         await channel.expect("m.login.protocol_accepted");
 
-        const granted = await pollForTokens(request, deviceName, signal);
+        const granted = await pollForTokens(request, () => deviceName, signal);
         if (!granted) throw new ChannelEnded();
         await channel.send("m.login.success");
 
