@@ -72,14 +72,17 @@ export function workLine({ department, role }: Pick<WorkProfile, "department" | 
 }
 
 /**
- * What distinguishes a person in a list. The user id is only needed for people of other servers, and for those who share
- * their name with somebody else.
+ * What distinguishes a person in a list. The user id is only needed for people of other servers, and for namesakes whose
+ * work does not tell them apart.
  */
 export function personLine(person: Colleague, all: readonly Colleague[], server: string): string {
     const work = workLine(person);
     if (!person.id.endsWith(`:${server}`)) return [work, person.id].filter(Boolean).join(" · ");
-    const unique = !all.some((other) => other.id !== person.id && other.name === person.name);
-    return unique || work !== "" ? work : localpart(person.id);
+
+    const isConfusable = all.some(
+        (other) => other.id !== person.id && other.name === person.name && (work === "" || workLine(other) === work),
+    );
+    return [work, isConfusable ? localpart(person.id) : ""].filter(Boolean).join(" · ");
 }
 
 /** Matches in names count more than those in roles and departments. Without a search, the order remains. */

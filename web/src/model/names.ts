@@ -96,8 +96,8 @@ export function localpart(userId: string): string {
 
 /** At most two letters, for avatars without an image. */
 export function initials(name: string): string {
-    // People with the same name are shown with their ids, and guests with a mark.
-    const plain = name.replace(/ \(\S+\)( #\w+)?/gu, "");
+    // People with the same name are shown with their department or id, and guests with a mark.
+    const plain = name.replace(/ \(.+\)( #\w+)?/gu, "");
     const words = plain.split(/[\s\-_.,/]+/u).filter((word) => /[\p{L}\p{N}]/u.test(word));
     const firstOf = (word: string | undefined): string => /[\p{L}\p{N}]/u.exec(word ?? "")?.[0] ?? "";
     const one = firstOf(words[0]);

@@ -8,6 +8,7 @@ import { lateArrivalOf } from "../timeline/eventToItem.ts";
 import { previewOf } from "../timeline/preview.ts";
 import { hasPriorityMark, priorityOf } from "../timeline/priority.ts";
 import { logged } from "../../model/failureLog.ts";
+import { shownName } from "../people/namesakes.ts";
 
 /** Older messages were missed while this device was offline: they do not notify. */
 const RECENT_MS = 10 * 60 * 1000;
@@ -70,7 +71,7 @@ export class IncomingMessages {
             roomId: room.roomId,
             roomName: cleanName(room.name, localpart(room.roomId)),
             eventId,
-            sender: { id: sender, name: cleanName(room.getMember(sender)?.name, localpart(sender)) },
+            sender: { id: sender, name: shownName(room, sender) },
             direct: this.isDirect(room.roomId),
             preview,
             alert: sender === `@_alerts:${this.client.getDomain()}` ? alertOf(event) : undefined,

@@ -2,7 +2,6 @@
 import type { MatrixClient } from "matrix-js-sdk";
 import { parseColleague, type Colleague } from "../../model/colleagues.ts";
 import { Store } from "../../model/store.ts";
-import type { AlphornClient } from "../client.ts";
 import { request } from "../request.ts";
 import { serverNow } from "../serverTime.ts";
 import { logFailure } from "../../model/failureLog.ts";
@@ -123,14 +122,14 @@ export class Colleagues extends Store<ColleagueList> {
     }
 }
 
-const instances = new WeakMap<AlphornClient, Colleagues>();
+const instances = new WeakMap<MatrixClient, Colleagues>();
 
 /** One list for each client. */
-export function colleaguesOf(client: AlphornClient): Colleagues {
-    let list = instances.get(client);
+export function colleaguesOf({ sdk }: { sdk: MatrixClient }): Colleagues {
+    let list = instances.get(sdk);
     if (!list) {
-        list = new Colleagues(client.sdk);
-        instances.set(client, list);
+        list = new Colleagues(sdk);
+        instances.set(sdk, list);
     }
     return list;
 }

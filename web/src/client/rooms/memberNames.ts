@@ -1,9 +1,10 @@
 /** The names of single members of large rooms, for mentions. Loading all members would cost each reader too much. */
-import { EventType, type Room } from "matrix-js-sdk";
+import { EventType, RoomStateEvent, type Room } from "matrix-js-sdk";
 import { logged } from "../../model/failureLog.ts";
 import { cleanName, localpart } from "../../model/names.ts";
 import { Store } from "../../model/store.ts";
 import { isLargeRoom } from "../sdk/largeRooms.ts";
+import { shownName } from "../people/namesakes.ts";
 
 const REQUESTS_MAX = 200;
 
@@ -16,8 +17,7 @@ export class MemberNames extends Store<ReadonlyMap<string, string>> {
 
     /** The name of a current or former member, otherwise null. The store changes when a missing one arrives. */
     find(room: Room | null, userId: string): string | null {
-        const member = room?.getMember(userId);
-        if (member) return cleanName(member.name, localpart(userId));
+        if (room?.getMember(userId)) return shownName(room, userId);
         if (!room || !isLargeRoom(room) || room.membersLoaded()) return null;
 
         const key = `${room.roomId} ${userId}`;
@@ -25,6 +25,22 @@ export class MemberNames extends Store<ReadonlyMap<string, string>> {
             this.#fetch(key, room, userId).catch(logged("memberNames"));
 
         return this.getSnapshot().get(key) ?? null;
+    }
+
+    /** Calls `listener` when `find` returns other names than those `shown`, by user id. Returns a function that ends this. */
+    watch(room: Room, shown: ReadonlyMap<string, string | null>, listener: () => void): () => void {
+        const compare = (): void => {
+            if ([...shown].some(([userId, name]) => this.find(room, userId) !== name)) listener();
+        };
+
+        const unsubscribe = this.subscribe(compare);
+        room.on(RoomStateEvent.Update, compare);
+        compare();
+
+        return () => {
+            unsubscribe();
+            room.off(RoomStateEvent.Update, compare);
+        };
     }
 
     async #fetch(key: string, room: Room, userId: string): Promise<void> {

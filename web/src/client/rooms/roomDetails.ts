@@ -23,6 +23,7 @@ import { debounceOnce, Store } from "../../model/store.ts";
 import { ownLifetime } from "../timeline/messageLifetime.ts";
 import { RESIDENCY, residencyLabels } from "../../model/sites.ts";
 import { logged } from "../../model/failureLog.ts";
+import { shownName } from "../people/namesakes.ts";
 
 const TOPIC_MAX = 4000;
 const text = (value: unknown): string => (typeof value === "string" ? value : "");
@@ -56,7 +57,7 @@ export function membersOf(client: MatrixClient, room: Room, memberships: readonl
         .filter((one) => (memberships as readonly string[]).includes(one.membership ?? ""))
         .map((one) => ({
             id: one.userId,
-            name: cleanName(one.name, localpart(one.userId)),
+            name: shownName(room, one.userId),
             avatar: one.getMxcAvatarUrl() ?? null,
             membership: one.membership as Member["membership"],
             role: roleOf(powers, one.userId),

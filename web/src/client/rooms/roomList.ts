@@ -25,6 +25,7 @@ import { lateArrivalOf } from "../timeline/eventToItem.ts";
 import { RESIDENCY, residencyLabels } from "../../model/sites.ts";
 import { isReaction, latestEvents } from "../timeline/latestEvents.ts";
 import { isLargeRoom } from "../sdk/largeRooms.ts";
+import { shownName } from "../people/namesakes.ts";
 
 const EVENTS_MAX = 40;
 const CROWD_DELAY_MS = 2_000;
@@ -223,7 +224,7 @@ export class RoomList extends Store<readonly RoomSummary[]> {
             typing: room
                 .getMembersWithMembership("join")
                 .filter((member) => member.typing && member.userId !== me && !this.client.isUserIgnored(member.userId))
-                .map((member) => cleanName(member.name, localpart(member.userId))),
+                .map((member) => shownName(room, member.userId)),
             isSpace: room.isSpaceRoom(),
             isPhoneCall: isOwnPhoneCall(room) || undefined,
             successor: successorOf(room),

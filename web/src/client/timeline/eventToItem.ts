@@ -20,6 +20,7 @@ import type {
 import { priorityOf } from "./priority.ts";
 import { APPROVAL_FIELD, withoutTextTricks } from "../../model/timeline.ts";
 import { withoutReplyFallback } from "./preview.ts";
+import { shownName } from "../people/namesakes.ts";
 
 const HTML_MAX = 200_000;
 
@@ -31,8 +32,12 @@ const record = (value: unknown): Record<string, unknown> | null =>
 
 export function personOf(room: Room, userId: string): Person {
     const member = room.getMember(userId);
-    const name = member && isGuest(userId, room.myUserId) ? guestName(room, member) : member?.name;
-    return { id: userId, name: cleanName(name, localpart(userId)), avatar: member?.getMxcAvatarUrl() ?? null };
+    const name = member && isGuest(userId, room.myUserId) ? guestName(room, member) : null;
+    return {
+        id: userId,
+        name: name === null ? shownName(room, userId) : cleanName(name, localpart(userId)),
+        avatar: member?.getMxcAvatarUrl() ?? null,
+    };
 }
 
 /** The id of a guest says nothing, so only its start tells two with the same name apart. */

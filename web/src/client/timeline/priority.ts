@@ -4,12 +4,13 @@
  */
 import type { MatrixEvent, Room } from "matrix-js-sdk";
 import { urgencyOf } from "../../model/compose.ts";
-import { cleanLines, cleanName, localpart } from "../../model/names.ts";
+import { cleanLines } from "../../model/names.ts";
 import { ACKNOWLEDGEMENT } from "../../model/reactions.ts";
 import type { CriticalMessage } from "../../model/roomSummary.ts";
 import type { Priority } from "../../model/timeline.ts";
 import { serverNow } from "../serverTime.ts";
 import { latestEvents } from "./latestEvents.ts";
+import { shownName } from "../people/namesakes.ts";
 
 export function priorityOf(room: Room, event: MatrixEvent): Priority | null {
     const sender = event.getSender();
@@ -48,7 +49,7 @@ export function unconfirmedCritical(room: Room, me: string): CriticalMessage | n
         const body: unknown = event.getContent().body;
         return {
             eventId: id,
-            sender: cleanName(room.getMember(sender)?.name, localpart(sender)),
+            sender: shownName(room, sender),
             text: cleanLines(typeof body === "string" ? body : "", TEXT_MAX, LINES_MAX),
             at: event.getTs(),
         };

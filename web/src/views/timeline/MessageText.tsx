@@ -1,5 +1,5 @@
 /** The text of a message: sanitised HTML, or plain text with links. HTML of other users is shown nowhere else. */
-import { memo, useMemo, useState } from "react";
+import { memo, useEffect, useMemo, useReducer, useState } from "react";
 import { Button } from "../../design/Button.tsx";
 import { useClient } from "../ClientContext.ts";
 import { linksIn } from "../../model/permalink.ts";
@@ -7,23 +7,37 @@ import { useTranslation } from "../useTranslation.ts";
 import { useRoomId } from "../state/RoomIdContext.ts";
 import { linkAttributes, followLink, revealSpoiler } from "./links.ts";
 import { sanitise } from "./sanitise.ts";
-import { useStore } from "../../design/useStore.ts";
 
 const LONG_CHARACTERS = 3500;
 const LONG_LINES = 50;
+
+/** Mentions follow the names of members, which can arrive after the message. */
+function useSafeHtml(html: string | null): string | null {
+    const t = useTranslation();
+    const client = useClient();
+    const roomId = useRoomId();
+    const [version, onRename] = useReducer((count: number) => count + 1, 0);
+
+    const { safe, names } = useMemo(() => {
+        const names = new Map<string, string | null>();
+        const nameOf = (id: string): string | null => names.set(id, client.messages.memberName(roomId, id)).get(id)!;
+
+        return { safe: html === null ? null : sanitise(html, nameOf, t("timeline.hiddenText")), names };
+    }, [html, client, roomId, t, version]);
+
+    useEffect(() => {
+        const room = names.size > 0 && client.sdk.getRoom(roomId);
+        return room ? client.messages.memberNames.watch(room, names, onRename) : undefined;
+    }, [client, roomId, names]);
+
+    return safe;
+}
 
 export const MessageText = memo(function MessageText({ body, html }: { body: string; html: string | null }) {
     const t = useTranslation();
     const client = useClient();
     const roomId = useRoomId();
-    const fetchedNames = useStore(client.messages.memberNames);
-    const safe = useMemo(
-        () =>
-            html === null
-                ? null
-                : sanitise(html, (id) => client.messages.memberName(roomId, id), t("timeline.hiddenText")),
-        [html, client, roomId, t, fetchedNames],
-    );
+    const safe = useSafeHtml(html);
     const [open, setOpen] = useState(false);
     const long = (html ?? body).length > LONG_CHARACTERS || (body.match(/\n/g)?.length ?? 0) > LONG_LINES;
     const folded = long && !open ? " folded" : "";
