@@ -68,8 +68,8 @@ export function DeliveryMark({ item }: { item: MessageItem }) {
     }
 }
 
-/** The status below messages that are not just sent. On phones also below the last message of a group. */
-export function DeliveryLine({ item, last, phone }: { item: MessageItem; last: boolean; phone: boolean }) {
+/** The status below messages that are not just sent. */
+export function DeliveryLine({ item, last }: { item: MessageItem; last: boolean }) {
     const t = useTranslation();
     const client = useClient();
     const roomId = useRoomId();
@@ -139,14 +139,6 @@ export function DeliveryLine({ item, last, phone }: { item: MessageItem; last: b
             </div>
         );
     }
-    if (!phone || !last) return null;
-    if (item.state === "read") return <ReadLine item={item} />;
-    if (item.state === "sent")
-        return (
-            <div className="st">
-                <Check className="i s" aria-hidden="true" /> {t("timeline.sent")}
-            </div>
-        );
     return null;
 }
 
@@ -162,14 +154,5 @@ function KeyProgress() {
             {t("timeline.sharingKey")}
             <progress max={1} value={progress} />
         </label>
-    );
-}
-
-function ReadLine({ item }: { item: MessageItem }) {
-    const read = useReadText(item);
-    return (
-        <div className="st">
-            <CheckCheck className="i s" aria-hidden="true" /> {read}
-        </div>
     );
 }

@@ -209,7 +209,7 @@ export const Message = memo(function Message({ item, first, last, timeline, hit 
                 {item.thread && item.eventId && (
                     <ThreadLine roomId={timeline.roomId} root={item.eventId} thread={item.thread} />
                 )}
-                <DeliveryLine item={item} last={last} phone={phone} />
+                <DeliveryLine item={item} last={last} />
             </div>
             <div className="mg">
                 <DeliveryMark item={item} />
