@@ -187,7 +187,7 @@ function Head({ room, panel, details }: { room: RoomSummary } & OpenPanels) {
             <Back />
             {!phone && <MxcAvatar id={room.person ?? room.id} name={room.name} mxc={room.avatar} kind={room.kind} />}
             <div className="grow">
-                <h2 className="ell">
+                <h2 className="ell" aria-level={phone ? 1 : undefined}>
                     <Name of={room.name} />
                 </h2>
                 <div className="sm dim ell">

@@ -78,8 +78,11 @@ export function RoomListPane({ current, filter, onFilter }: Props) {
     const unread = unreadConversations(all);
     const rowMenu = useRowMenu();
 
+    // On a phone, the list is the whole page.
+    const Pane = phone ? "main" : "aside";
+
     return (
-        <aside className="side" aria-label={t("shell.chats")} data-region="list">
+        <Pane className="side" aria-label={t("shell.chats")} data-region="list">
             <header>
                 <Suspense fallback={<h1>{t("shell.chats")}</h1>}>
                     <SpaceMenu />
@@ -204,7 +207,7 @@ export function RoomListPane({ current, filter, onFilter }: Props) {
                     {making && opened && <NewConversation onClose={() => setMaking(false)} />}
                 </Suspense>
             </ErrorBoundary>
-        </aside>
+        </Pane>
     );
 }
 
