@@ -531,7 +531,8 @@ export async function offlineReady(...pages) {
 /** Sends a message in the open room, and waits until it is shown. */
 export async function say(page, text) {
     await page.fill(".cmp textarea", text);
-    await page.press(".cmp textarea", "Enter");
+    const isTouch = await page.evaluate(() => matchMedia("(pointer: coarse)").matches);
+    await page.press(".cmp textarea", isTouch ? "Control+Enter" : "Enter");
     await page.waitForSelector(`.msg.own:has-text(${JSON.stringify(text.split("\n")[0].replace(/^- |[*`]/g, ""))})`);
 }
 

@@ -35,6 +35,8 @@ const IN_CI = [
     "files.mjs a file that is sent offline",
     "first-start.mjs the setup page only accepts",
     "folder.mjs a phone that has opened nothing",
+    "habits.mjs at a computer",
+    "habits.mjs on a phone",
     "hostile.mjs",
     "interruptions.mjs interruptions lose nothing on a shared",
     "keyring.mjs keyring: a copy of an old message",

@@ -133,8 +133,7 @@ export const tests = {
         const { a, b } = await colleagues(world);
         const schedule = async (text, choose) => {
             await a.fill(".cmp textarea", text);
-            await a.click('.cmp button[aria-label="Attach"]');
-            await a.click('[role="menuitem"]:has-text("Send later")');
+            await a.click('.cmp button[aria-label="Send later"]');
             await choose();
             await a.click('.dlg footer button:has-text("Schedule")');
             await a.waitForSelector(`.scheduled li:has-text("${text}")`);

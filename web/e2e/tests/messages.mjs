@@ -74,6 +74,7 @@ export const tests = {
         await a.keyboard.press("Enter");
         await a.locator(".cmp textarea").pressSequentially("today :rocke");
         await a.waitForSelector('.suggest [role="option"]:has-text("rocket")');
+        await a.keyboard.press("ArrowDown");
         await a.keyboard.press("Tab");
         assert.equal(await a.inputValue(".cmp textarea"), "Ask @Beat Lüthi today 🚀");
         await a.keyboard.press("Enter");

@@ -1,8 +1,10 @@
 /** Builds the content of messages: mentions, replies, edits, threads. Pure. */
 import { remainingPreviews, LINK_PREVIEWS } from "./linkPreview.ts";
-import { formatMarkdown, type Link } from "./markdown.ts";
+import { formatMarkdown } from "./markdown.ts";
+import { placeMentions, ROOM, type Mention } from "./mentions.ts";
 import { linksIn } from "./permalink.ts";
 
+export type { Mention };
 export type Content = Record<string, unknown>;
 
 /** Marks messages that override quiet hours. */
@@ -18,12 +20,6 @@ export function urgencyOf(content: Content): Urgency | null {
 
 export function priorityContent(urgency: Urgency | null | undefined): Content {
     return urgency ? { [PRIORITY]: urgency } : {};
-}
-
-export interface Mention {
-    /** A user id, or "@room" for everybody. */
-    id: string;
-    name: string;
 }
 
 /** The preview of a link in the text. Its content is null if the user has removed it. */
@@ -43,41 +39,11 @@ export interface ThreadPosition {
     last: string;
 }
 
-const ROOM = "@room";
 /** Clients without support for edits show at most this many characters of an edited text. */
 const FALLBACK_MAX = 2_000;
 
 const matrixToUrl = (id: string): string =>
     `https://matrix.to/#/${encodeURIComponent(id).replace(/%40/g, "@").replace(/%3A/g, ":")}`;
-
-/**
- * Mentions that are still in the text. Longer names come first, so that "Anna" does not match a part of "Anna Meier".
- */
-function usedMentions(text: string, mentions: readonly Mention[]): Mention[] {
-    const all = new Map(mentions.map((one) => [one.id, one]));
-    return [...all.values()]
-        .filter((one) => text.includes(mentionText(one)))
-        .sort((a, b) => b.name.length - a.name.length);
-}
-
-export function mentionText(mention: Mention): string {
-    return mention.id === ROOM ? ROOM : `@${mention.name}`;
-}
-
-/** The positions of mentions. A name is not searched within a longer one. */
-function mentionLinks(text: string, mentions: readonly Mention[]): Link[] {
-    const links: Link[] = [];
-    for (const one of mentions) {
-        if (one.id === ROOM) continue;
-        const name = mentionText(one);
-        for (let from = text.indexOf(name); from !== -1; from = text.indexOf(name, from + name.length)) {
-            const to = from + name.length;
-            if (!links.some((other) => from < other.to && other.from < to))
-                links.push({ from, to, href: matrixToUrl(one.id) });
-        }
-    }
-    return links;
-}
 
 /** `m.mentions` for these mentions and the author of the original message. */
 function mentionsContent(mentions: readonly Mention[], also: readonly string[] = []): Content {
@@ -103,9 +69,12 @@ export function messageContent({ text, mentions, reply, thread, urgency, preview
     const emote = /^\/me\s/.test(text);
     // The server would refuse unpaired surrogates, which some programs leave in the clipboard.
     const own = (emote ? text.slice(4) : text).replace(/[\ud800-\udfff]/gu, "\ufffd");
-    const named = usedMentions(own, mentions);
+    const named = placeMentions(own, mentions);
+    const links = named
+        .filter(({ id }) => id !== ROOM)
+        .map(({ id, from, to }) => ({ from, to, href: matrixToUrl(id) }));
     // In replies, older clients treat lines that begin with ">" as a quote, and omit them.
-    const { body, html } = formatMarkdown(own, mentionLinks(own, named), !!reply && own.startsWith(">"));
+    const { body, html } = formatMarkdown(own, links, !!reply && own.startsWith(">"));
     return {
         msgtype: emote ? "m.emote" : "m.text",
         body,
@@ -150,7 +119,7 @@ export function editContent(
         urgency: urgencyOf(old),
     });
     const content = "url" in old || "file" in old ? withCaption(old, now) : { ...now, ...remainingPreviews(old, text) };
-    const added = usedMentions(text, mentions).filter((one) => !before.includes(one.id));
+    const added = placeMentions(text, mentions).filter((one) => !before.includes(one.id));
     // An edit must not notify again.
     const { [PRIORITY]: _mark, ...withoutMark } = content;
     // Only clients without support for edits show this text, so a long one is shortened.
@@ -175,6 +144,7 @@ function withCaption(old: Content, words: Content): Content {
         ...rest,
         filename,
         body: words.body,
+        "m.mentions": words["m.mentions"],
         ...(words.formatted_body ? { format: words.format, formatted_body: words.formatted_body } : {}),
     };
 }

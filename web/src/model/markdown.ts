@@ -30,6 +30,8 @@ interface Source {
 /** A list of schemes, because a general pattern would be slow for long words. */
 const ADDRESS = /(?:(?:https?|ftps?|sftp|file|smb|ssh|matrix):\/\/|www\.|mailto:|matrix:)\S+/gi;
 const ADDRESS_END = /[*_~.,;:!?)\]}"'»”“’]+$/;
+/** Some people type a grave accent for an apostrophe, so none within a word begins code. */
+const CODE = /```[\s\S]*?```|(?<![\p{L}\p{N}])`[^`\n]+`/gu;
 const LETTER = /\p{L}/u;
 const LETTER_OR_DIGIT = /[\p{L}\p{M}\p{N}]/u;
 /** Characters that may precede an opening mark, besides whitespace. */
@@ -52,6 +54,12 @@ export function formatMarkdown(text: string, links: readonly Link[] = [], always
     const source: Source = { text, whole, formatted: links.length > 0 };
     const html = blocks(source);
     return { body: text, html: source.formatted || always ? html : null };
+}
+
+/** The positions of URLs and code. */
+export function literalParts(text: string): { from: number; to: number }[] {
+    const found = [...text.matchAll(ADDRESS), ...text.matchAll(CODE)];
+    return found.map(({ 0: part, index }) => ({ from: index, to: index + part.length }));
 }
 
 interface Line {

@@ -3,8 +3,11 @@ import { Store } from "../model/store.ts";
 import { logFailure } from "../model/failureLog.ts";
 
 export interface Preferences {
-    /** The key that sends; the other one starts a new line. */
-    sendKey: "enter" | "ctrl-enter";
+    /**
+     * The key that sends. With "enter", that of a touch keyboard starts a new line. This default is stored together with
+     * any other preference, so the choice of a touch keyboard's key has a value of its own.
+     */
+    sendKey: "enter" | "any-enter" | "ctrl-enter";
     /** Single letters are shortcuts for the focused message (R, T, E, C). */
     singleKeys: boolean;
     /** On wide screens, the details of the room are open. */
@@ -15,6 +18,10 @@ export interface Preferences {
 
 const STORAGE_KEY = "alphorn.preferences";
 const DEFAULT: Preferences = { sendKey: "enter", singleKeys: true, openDetails: true, encryptedPreviews: false };
+
+export function sendsWithEnter({ sendKey }: Pick<Preferences, "sendKey">, isTouchKeyboard: boolean): boolean {
+    return sendKey === "any-enter" || (sendKey === "enter" && !isTouchKeyboard);
+}
 
 function read(): Preferences {
     try {

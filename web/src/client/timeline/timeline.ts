@@ -2,6 +2,7 @@
 import type { MatrixClient, MatrixEvent, Room } from "matrix-js-sdk";
 import { callDurations } from "../../model/callDuration.ts";
 import { urgencyOf } from "../../model/compose.ts";
+import { mentionedIds } from "../../model/mentions.ts";
 import { throttle, type Readable, Store } from "../../model/store.ts";
 import { reuseIfEqual, type MessageItem, type TimelineItem } from "../../model/timeline.ts";
 import { contentOfType, eventToItem, messageContent, personOf } from "./eventToItem.ts";
@@ -488,7 +489,7 @@ function pendingItem(room: Room, one: PendingEvent, me: string): MessageItem {
         threadRoot: threaded ? (relation.event_id ?? null) : null,
         thread: null,
         reactions: [],
-        mentions: [],
+        mentions: mentionedIds(one.content),
         mentionsMe: false,
         priority: room.currentState.mayTriggerNotifOfType("room", me) ? urgencyOf(one.content) : null,
         state: one.state,

@@ -1,22 +1,27 @@
-/** The message field. Enter sends, Shift Enter starts a new line. Drafts are stored on the device. */
-import { ArrowUp, Check, Mic, Plus } from "lucide-react";
+/** The message field. Enter sends, except on a touch keyboard. Drafts are stored on the device. */
+import { ArrowUp, Check, Clock, Mic, Plus } from "lucide-react";
 import { Suspense, useEffect, useId, useLayoutEffect, useRef, useState, type KeyboardEvent } from "react";
 import type { Timeline } from "../../client/timeline/timeline.ts";
 import { logged } from "../../model/failureLog.ts";
 import { loadWithRetry } from "../../model/loadWithRetry.ts";
 import type { RoomSummary } from "../../model/roomSummary.ts";
-import { mentionText } from "../../model/compose.ts";
+import { mentionText, type Mention } from "../../model/mentions.ts";
+import type { UnclearMention } from "../../model/typedMentions.ts";
 import { IconButton } from "../../design/Button.tsx";
-import { PHONE, useMedia } from "../../design/useMedia.ts";
+import { toasts } from "../../design/Toasts.tsx";
+import { PHONE, TOUCH, useMedia } from "../../design/useMedia.ts";
 import { useStore } from "../../design/useStore.ts";
 import { language } from "../../i18n/i18n.ts";
 import { useClient } from "../ClientContext.ts";
 import { checker } from "../contentChecks/gate.ts";
 import { ErrorBoundary } from "../ErrorBoundary.tsx";
-import { preferences } from "../preferences.ts";
+import { preferences, sendsWithEnter } from "../preferences.ts";
 import { useConnectionStatus } from "../state/connection.ts";
+import { overlay } from "../timeline/overlays.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { addAttachments } from "./attachments.ts";
+import { MentionHint } from "./MentionHint.tsx";
+import { useSelection } from "./useSelection.ts";
 import { ReplyPreview, LongTextHint, UrgencyBanner } from "./ReplyPreview.tsx";
 import { useSuggestions, type Suggestion } from "./useSuggestions.ts";
 import { applyStyle, ComposerTools } from "./ComposerTools.tsx";
@@ -49,10 +54,11 @@ const IME_KEY_CODE = 229;
 export function Composer({ room, timeline }: { room: RoomSummary; timeline: Timeline }) {
     const t = useTranslation();
     const phone = useMedia(PHONE);
+    const touch = useMedia(TOUCH);
     const client = useClient();
     const { maySend } = useStore(timeline);
     const { state } = useConnectionStatus();
-    const { encryptedPreviews } = useStore(preferences);
+    const { encryptedPreviews, sendKey } = useStore(preferences);
     const field = useRef<HTMLTextAreaElement>(null);
     const writing = useComposer(timeline, field);
     const { text, related } = writing;
@@ -64,14 +70,8 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
     // Captions, replies, edits and messages in threads are never commands.
     const typed = useCommands(room.id, related || attached.length > 0 || timeline.threadId ? "" : text);
     const suggestions = useSuggestions(room.id, text, writing.caret, typed.suggested);
-    const [at, setAt] = useState(0);
     const goTo = useRef<number | null>(null);
-    /** The user has selected a suggestion with the arrow keys. */
-    const walked = useRef(false);
-    const [closedAt, setClosedAt] = useState<number | null>(null);
     const id = useId();
-    const offered = closedAt === suggestions.from ? [] : suggestions.all;
-    const chosen = Math.min(at, offered.length - 1);
 
     useEffect(() => void client.media.fetchUploadLimit(), [client]);
     useEffect(() => {
@@ -94,6 +94,11 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
         goTo.current = null;
     });
 
+    const replace = (from: number, to: number, insert: string): void => {
+        const done = replaceRange(text, from, to, insert);
+        writing.change(done.text, done.caret);
+        goTo.current = done.caret;
+    };
     const take = (one: Suggestion): void => {
         const insert =
             one.kind === "emoji"
@@ -102,27 +107,26 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
                   ? `/${one.command.name} `
                   : `${mentionText(one.mention)} `;
         if (one.kind === "person") writing.mention(one.mention);
-        const done = replaceRange(text, suggestions.from, writing.caret, insert);
-        writing.change(done.text, done.caret);
-        setAt(0);
-        goTo.current = done.caret;
+        replace(suggestions.from, writing.caret, insert);
     };
+    const clarify = (mention: Mention, { from, to }: UnclearMention): void => {
+        const insert = mentionText(mention);
+        writing.mention(mention);
+        // The author goes on writing at the end.
+        replace(from, text.length, insert + text.slice(to));
+        field.current?.focus();
+    };
+    const selection = useSelection(suggestions, text, writing.caret, take);
+    const { offered, selected } = selection;
+
     const send = (): void => {
         const { command } = typed;
         writing.send(command && (() => typed.call(command)));
     };
-    const choosing = (event: KeyboardEvent): boolean => {
-        if (offered.length === 0) return false;
-        // After "@" without further characters or a selected suggestion, Enter sends the message.
-        if (event.key === "Enter" && !suggestions.begun && !walked.current) return false;
-        const step = event.key === "ArrowDown" ? 1 : event.key === "ArrowUp" ? -1 : 0;
-        if (step !== 0) {
-            setAt((chosen + step + offered.length) % offered.length);
-            walked.current = true;
-        } else if (event.key === "Enter" || event.key === "Tab") take(offered[chosen]!);
-        else if (event.key === "Escape") setClosedAt(suggestions.from);
-        else return false;
-        return true;
+    const sendLater = (): void => {
+        if (attached.length > 0) toasts.show({ title: t("composer.laterFiles") });
+        else if (text.trim() === "") toasts.show({ title: t("composer.laterEmpty") });
+        else overlay.set({ kind: "schedule", schedule: writing.schedule });
     };
     const add = (files: Iterable<File>): void => addAttachments(tiles, files, client.media.uploadBytesMax);
     useEffect(() => void Suggestions.preload().catch(logged("Composer")), []);
@@ -130,21 +134,17 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
     const hasTable = TABLE_RULE.test(text);
     const attach = (anchor: Element): void =>
         void loadWithRetry(() => import("./attachMenu.tsx")).then(({ openAttachMenu }) =>
-            openAttachMenu(
-                anchor,
-                client,
-                timeline,
-                () => picker.current?.click(),
-                text.trim() !== "" && attached.length === 0 ? writing.schedule : null,
-            ),
+            openAttachMenu(anchor, client, timeline, () => picker.current?.click(), sendLater),
         );
     const press = (event: KeyboardEvent<HTMLTextAreaElement>): void => {
         // In many languages, Enter also ends the input of a character.
         if (event.nativeEvent.isComposing || event.keyCode === IME_KEY_CODE) return;
         const ctrl = event.ctrlKey || event.metaKey;
         const style = ctrl ? ({ b: "bold", i: "italic", e: "code" } as const)[event.key.toLowerCase()] : undefined;
-        if (choosing(event)) event.preventDefault();
-        else if (event.key === "Enter" && !event.shiftKey && (ctrl || preferences.getSnapshot().sendKey === "enter")) {
+        // The touch keyboard of a laptop has no physical keys, and so no codes.
+        const isTouchKeyboard = touch || event.code === "";
+        if (selection.press(event, isTouchKeyboard)) event.preventDefault();
+        else if (event.key === "Enter" && !event.shiftKey && (ctrl || sendsWithEnter({ sendKey }, isTouchKeyboard))) {
             event.preventDefault();
             send();
         } else if (event.key === "Escape" && related) {
@@ -201,7 +201,7 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
             {offered.length > 0 && (
                 <ErrorBoundary of="layer">
                     <Suspense fallback={null}>
-                        <Suggestions id={id} all={offered} at={chosen} onSelect={take} />
+                        <Suggestions id={id} all={offered} at={selected} onSelect={take} />
                     </Suspense>
                 </ErrorBoundary>
             )}
@@ -229,6 +229,14 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
                 </ErrorBoundary>
             )}
             {checks && <checks.CheckHint to={[room.id]} texts={[text]} files={attached} />}
+            {writing.mentions.unclear.length > 0 && !typed.command && (
+                <MentionHint
+                    roomId={room.id}
+                    mentions={writing.mentions}
+                    suggestedAt={offered.length > 0 ? suggestions.from : null}
+                    onChoose={clarify}
+                />
+            )}
             {related && <ReplyPreview about={related} onCancel={thenWrite(writing.cancel)} />}
             {!editing && <LongTextHint text={text} />}
             {!editing &&
@@ -251,11 +259,12 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
                     rows={1}
                     data-first
                     dir="auto"
+                    enterKeyHint={sendKey === "any-enter" ? "send" : "enter"}
                     value={text}
                     aria-label={editing ? t("composer.editing") : label}
                     aria-autocomplete="list"
                     aria-controls={offered.length > 0 ? id : undefined}
-                    aria-activedescendant={offered.length > 0 ? `${id}-${chosen}` : undefined}
+                    aria-activedescendant={selected >= 0 ? `${id}-${selected}` : undefined}
                     placeholder={
                         state === "offline"
                             ? t("composer.offline")
@@ -265,11 +274,7 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
                                 ? t("composer.short")
                                 : label
                     }
-                    onChange={(event) => {
-                        setClosedAt(null);
-                        walked.current = false;
-                        writing.change(event.target.value, event.target.selectionStart);
-                    }}
+                    onChange={(event) => writing.change(event.target.value, event.target.selectionStart)}
                     onSelect={(event) => writing.move(event.currentTarget.selectionStart)}
                     onKeyDown={press}
                     onKeyDownCapture={paste.onKey}
@@ -283,6 +288,7 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
                         disabled={editing}
                         onAttach={attach}
                         onPhotos={add}
+                        onLater={sendLater}
                     />
                 )}
             </div>
@@ -315,6 +321,11 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
                     {text.trim() === "" && attached.length === 0 && !editing && (
                         <IconButton label={t("composer.voice")} onClick={() => setRecording(true)}>
                             <Mic className="i" aria-hidden="true" />
+                        </IconButton>
+                    )}
+                    {!phone && !editing && (
+                        <IconButton label={t("composer.later")} onClick={sendLater}>
+                            <Clock className="i" aria-hidden="true" />
                         </IconButton>
                     )}
                     <IconButton

@@ -1,5 +1,5 @@
-/** The buttons inside the message field on phones: emoji, attachments, and the camera while the field is empty. */
-import { Camera, Plus, Smile } from "lucide-react";
+/** The buttons inside the message field on phones: emoji, attachments, and the camera or, once there is text, "Send later". */
+import { Camera, Clock, Plus, Smile } from "lucide-react";
 import { useRef, type RefObject } from "react";
 import type { Timeline } from "../../client/timeline/timeline.ts";
 import { IconButton } from "../../design/Button.tsx";
@@ -14,9 +14,10 @@ interface Props {
     disabled: boolean;
     onAttach: (anchor: Element) => void;
     onPhotos: (files: Iterable<File>) => void;
+    onLater: () => void;
 }
 
-export function PhoneTools({ writing, field, timeline, disabled, onAttach, onPhotos }: Props) {
+export function PhoneTools({ writing, field, timeline, disabled, onAttach, onPhotos, onLater }: Props) {
     const t = useTranslation();
     const camera = useRef<HTMLInputElement>(null);
     return (
@@ -40,6 +41,11 @@ export function PhoneTools({ writing, field, timeline, disabled, onAttach, onPho
             {writing.text === "" && !disabled && (
                 <IconButton label={t("composer.camera")} onClick={() => camera.current?.click()}>
                     <Camera className="i l" aria-hidden="true" />
+                </IconButton>
+            )}
+            {writing.text !== "" && !disabled && (
+                <IconButton label={t("composer.later")} onClick={onLater}>
+                    <Clock className="i l" aria-hidden="true" />
                 </IconButton>
             )}
             <input

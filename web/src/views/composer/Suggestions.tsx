@@ -32,10 +32,9 @@ export default function Suggestions({
                     id={`${id}-${index}`}
                     role="option"
                     aria-selected={index === at}
-                    onPointerDown={(event) => {
-                        event.preventDefault();
-                        onSelect(one);
-                    }}
+                    // The field keeps the focus. A finger that begins to scroll here selects nothing.
+                    onMouseDown={(event) => event.preventDefault()}
+                    onClick={() => onSelect(one)}
                 >
                     {one.kind === "emoji" ? (
                         <>

@@ -1,7 +1,6 @@
 /** The menu with attachments and priorities. */
 import { ChartBarBig, Clock, MapPin, OctagonAlert, Paperclip, Signature, TriangleAlert } from "lucide-react";
 import type { AlphornClient } from "../../client/client.ts";
-import { scheduledMessagesOf } from "../../client/messages/scheduledMessages.ts";
 import type { Timeline } from "../../client/timeline/timeline.ts";
 import { toasts } from "../../design/Toasts.tsx";
 import { t } from "../../i18n/i18n.ts";
@@ -32,13 +31,12 @@ function urgencyActions(client: AlphornClient, { roomId, threadId }: Timeline): 
     ];
 }
 
-/** `schedule`: sends the text in the message field later; null if there is none. */
 export function openAttachMenu(
     anchor: Element,
     client: AlphornClient,
     timeline: Timeline,
     files: () => void,
-    schedule: ((at: number) => Promise<void>) | null,
+    sendLater: () => void,
 ): void {
     const { roomId, threadId } = timeline;
     const room = client.sdk.getRoom(roomId);
@@ -77,16 +75,12 @@ export function openAttachMenu(
                 run: () => router.go({ page: "approvals", section: "new", item: roomId }),
             },
             ...urgencyActions(client, timeline),
-            ...(schedule && scheduledMessagesOf(client).getSnapshot()
-                ? [
-                      {
-                          id: "later",
-                          label: "composer.later" as const,
-                          icon: <Clock className="i" aria-hidden="true" />,
-                          run: () => overlay.set({ kind: "schedule", schedule }),
-                      },
-                  ]
-                : []),
+            {
+                id: "later",
+                label: "composer.later",
+                icon: <Clock className="i" aria-hidden="true" />,
+                run: sendLater,
+            },
         ],
     });
 }

@@ -10,6 +10,7 @@ import { useClient } from "../ClientContext.ts";
 import { checkContent } from "../contentChecks/gate.ts";
 import { errorMessage } from "../errorMessage.ts";
 import { messageCount } from "./longText.ts";
+import { useMentions, type Mentions } from "./useMentions.ts";
 import { useTyping } from "./useTyping.ts";
 import { draftKey, type Attachment, type ComposerRelation } from "../../client/messages/drafts.ts";
 import { loadWithRetry } from "../../model/loadWithRetry.ts";
@@ -23,6 +24,7 @@ export interface ComposerText {
     setUrgency(urgency: Urgency | null): void;
     change(text: string, caret: number): void;
     move(caret: number): void;
+    mentions: Mentions;
     mention(mention: Mention): void;
     /** Ends a reply or edit. */
     cancel(): void;
@@ -48,7 +50,7 @@ export function useComposer(timeline: Timeline, field: RefObject<HTMLTextAreaEle
         relation: cell,
         urgency: urgencyCell,
         preview: previewCell,
-        mentions,
+        mentions: chosen,
         files: tiles,
     } = client.drafts.of(key);
     const related = useStore(cell);
@@ -59,6 +61,7 @@ export function useComposer(timeline: Timeline, field: RefObject<HTMLTextAreaEle
     const [caret, move] = useState(written.length);
     const isChecking = useRef(false);
     const tell = useTyping(roomId);
+    const typed = useMentions(timeline, written, editing);
 
     const relatedItem = related?.item;
     useEffect(() => {
@@ -85,28 +88,21 @@ export function useComposer(timeline: Timeline, field: RefObject<HTMLTextAreaEle
         const now = client.drafts.get(key);
         const rest = now.startsWith(written) ? now.slice(written.length) : now;
         change(rest, rest.length);
-        if (rest === "") mentions.set([]);
+        if (rest === "") chosen.set([]);
         if (cell.getSnapshot() === related) cell.set(null);
         urgencyCell.set(null);
         previewCell.set(null);
     };
-    const saveEdit = (item: MessageItem): void => {
-        const earlier = item.mentions.map((id) => ({ id, name: client.messages.nameOf(roomId, id) }));
-        const result = client.messages.edit(
-            roomId,
-            item,
-            text,
-            [...earlier, ...mentions.getSnapshot()],
-            related?.original,
-        );
+    const saveEdit = (item: MessageItem, mentions: readonly Mention[]): void => {
+        const result = client.messages.edit(roomId, item, text, mentions, related?.original);
         if (typeof result === "string")
             return void toasts.show({ title: t(result === "long" ? "composer.editLong" : errorMessage(result)) });
         client.drafts.handOver(result);
         cell.set(null);
     };
     /** Attachments that were added during the check stay in the field. What fails returns to it. */
-    const sendMessage = async (checked: readonly Attachment[]): Promise<void> => {
-        const common = { mentions: mentions.getSnapshot(), reply, urgency };
+    const sendMessage = async (checked: readonly Attachment[], mentions: readonly Mention[]): Promise<void> => {
+        const common = { mentions, reply, urgency };
         const left = { text, files: [...checked] };
         if (messageCount(client, text) === "file") {
             const file = new File([text], t("composer.textFile"), { type: "text/plain" });
@@ -135,7 +131,8 @@ export function useComposer(timeline: Timeline, field: RefObject<HTMLTextAreaEle
         setUrgency: (how) => urgencyCell.set(how),
         change,
         move,
-        mention: (one) => mentions.set([...mentions.getSnapshot().filter(({ id }) => id !== one.id), one]),
+        mentions: typed,
+        mention: (one) => chosen.set([...chosen.getSnapshot().filter(({ name }) => name !== one.name), one]),
         cancel: () => cell.set(null),
         editLast: () => {
             const { items, hasNewer } = timeline.getSnapshot();
@@ -156,24 +153,27 @@ export function useComposer(timeline: Timeline, field: RefObject<HTMLTextAreaEle
             if (isChecking.current || (text === "" && (editing ? !("file" in editing.content) : files.length === 0)))
                 return;
             if (editing && text === editableText(editing)) return cell.set(null);
-            const finish = (): void => {
-                if (editing) return saveEdit(editing);
+            const finish = (mentions: readonly Mention[]): void => {
+                if (editing) return saveEdit(editing, mentions);
                 if (command) command();
-                else client.drafts.handOver(sendMessage(files));
+                else client.drafts.handOver(sendMessage(files, mentions));
                 clear();
             };
             const result = checkContent(client, { to: [roomId], texts: [text], files, isExternal: !!command });
-            if (result === true) return finish();
+            const settled = command ? [] : typed.settle();
+            if (result === true && !(settled instanceof Promise)) return finish(settled);
+
             isChecking.current = true;
-            void result.then((isAllowed) => {
+            void Promise.all([result, settled]).then(([isAllowed, mentions]) => {
                 isChecking.current = false;
-                if (isAllowed) finish();
+                if (isAllowed && mentions) finish(mentions);
             });
         },
         schedule: async (at) => {
-            if (!(await checkContent(client, { to: [roomId], texts: [text] }))) return;
+            const mentions = (await checkContent(client, { to: [roomId], texts: [text] })) && (await typed.settle());
+            if (!mentions) return;
             const preview = previewCell.getSnapshot();
-            const draft = { text, mentions: mentions.getSnapshot(), reply, thread: threadId, urgency, preview };
+            const draft = { text, mentions, reply, thread: threadId, urgency, preview };
             const { scheduledMessagesOf } = await import("../../client/messages/scheduledMessages.ts");
             await scheduledMessagesOf(client).schedule(roomId, client.messages.textContents(roomId, draft), at);
             clear();

@@ -20,13 +20,13 @@ export type Suggestion =
 const PEOPLE_MAX = 6;
 const EMOJI_MAX = 7;
 
-/** The suggestions for the word before the caret. `begun`: the word has more than its first character. */
+/** The suggestions for the word before the caret. `isFirstSelected`: Enter takes the first one without an arrow key. */
 export function useSuggestions(
     roomId: string,
     text: string,
     caret: number,
     commands: readonly Command[],
-): { all: readonly Suggestion[]; from: number; begun: boolean } {
+): { all: readonly Suggestion[]; from: number; isFirstSelected: boolean } {
     const t = useTranslation();
     const client = useClient();
     const language = useLanguage();
@@ -45,14 +45,19 @@ export function useSuggestions(
         };
     }, [wanted, language]);
     if (commands.length > 0)
-        return { all: commands.map((command) => ({ kind: "command", command })), from: 0, begun: text !== "/" };
-    if (!word) return { all: [], from: 0, begun: false };
-    if (word.kind === ":") return { all: emoji, from: word.from, begun: true };
+        return {
+            all: commands.map((command) => ({ kind: "command", command })),
+            from: 0,
+            isFirstSelected: text !== "/",
+        };
+    if (!word) return { all: [], from: 0, isFirstSelected: false };
+    // French has a space before the colon, so "Allergie :non" is ordinary text.
+    if (word.kind === ":") return { all: emoji, from: word.from, isFirstSelected: false };
     const people: Suggestion[] = client.messages
         .searchMembers(roomId, word.word, PEOPLE_MAX)
         .map(({ id, name, avatar }) => ({ kind: "person", mention: { id, name }, avatar }));
     if ("room".startsWith(word.word.toLowerCase()) && client.messages.mayMentionRoom(roomId)) {
         people.push({ kind: "person", mention: { id: "@room", name: t("composer.everybody") }, avatar: null });
     }
-    return { all: people, from: word.from, begun: word.word !== "" };
+    return { all: people, from: word.from, isFirstSelected: word.word !== "" };
 }

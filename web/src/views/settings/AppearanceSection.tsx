@@ -7,7 +7,7 @@ import { TOUCH, useMedia } from "../../design/useMedia.ts";
 import { useStore } from "../../design/useStore.ts";
 import { chooseLanguage, LANGUAGES, type Language } from "../../i18n/i18n.ts";
 import { useClient } from "../ClientContext.ts";
-import { preferences } from "../preferences.ts";
+import { preferences, sendsWithEnter } from "../preferences.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { LabelledChoice } from "./LabelledChoice.tsx";
 import { showError } from "../showError.ts";
@@ -47,6 +47,7 @@ export function AppearanceSection() {
     const { sendKey, singleKeys, encryptedPreviews } = useStore(preferences);
     const previewsEnabled = useStore(linkPreviewsOf(useClient()));
     const touch = useMedia(TOUCH);
+    const enter = touch ? "any-enter" : "enter";
     return (
         <>
             <section className="stack">
@@ -92,10 +93,10 @@ export function AppearanceSection() {
                 <LabelledChoice label={t("settings.sendKey")}>
                     <Segmented
                         label={t("settings.sendKey")}
-                        value={sendKey}
+                        value={sendsWithEnter({ sendKey }, touch) ? enter : "ctrl-enter"}
                         onChange={(value) => preferences.change({ sendKey: value })}
                         options={[
-                            { value: "enter", label: t("settings.enter") },
+                            { value: enter, label: t("settings.enter") },
                             { value: "ctrl-enter", label: t(touch ? "settings.sendButton" : "settings.ctrlEnter") },
                         ]}
                     />

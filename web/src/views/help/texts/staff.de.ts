@@ -143,6 +143,7 @@ export const topics: StaffTopics = {
         ],
         notes: [
             "Sperren Sie während eines Ausfalls den Bildschirm, statt sich abzumelden. Entsperren geht auch offline.",
+            "Ihre anderen Geräte zeigen jede Anmeldung an einem gemeinsam genutzten Computer an. Waren Sie es nicht, wählen Sie {recovery.notMe}.",
         ],
     },
     "add-phone": {
@@ -242,7 +243,7 @@ export const topics: StaffTopics = {
             "Schreiben Sie Ihre Nachricht: *Text* wird fett, _Text_ kursiv und ~Text~ durchgestrichen.",
             {
                 computer: "Senden Sie mit Enter. Umschalt+Enter beginnt eine neue Zeile.",
-                phone: "Tippen Sie neben dem Eingabefeld auf das Symbol zum Senden.",
+                phone: "Tippen Sie neben dem Eingabefeld auf das Symbol zum Senden. Die Eingabetaste beginnt eine neue Zeile.",
             },
             {
                 computer: "Um auf eine Nachricht zu antworten, zeigen Sie darauf und wählen Sie {timeline.reply}.",
@@ -252,6 +253,7 @@ export const topics: StaffTopics = {
         pictureAlt: "Ein Raum mit Nachrichten und dem Eingabefeld",
         notes: [
             "Ein Haken heisst gesendet, zwei heissen von jemandem gelesen. Bei einer Uhr wartet die Nachricht auf diesem Gerät. Lässt sie sich nicht senden, steht der Grund in Rot dabei.",
+            "Um einen Text zu einer bestimmten Zeit zu senden, schreiben Sie ihn und wählen Sie die Uhr ({composer.later}).",
             "Im Menü einer Nachricht finden Sie auch {saved.save} und {saved.remind}.",
             "Regeln Ihrer Organisation können eine Nachricht anhalten, etwa wegen einer Kartennummer. Die Verantwortlichen sehen blockierte Versuche und Ihre Begründungen, aber nicht den Text. Andere Apps prüfen diese Regeln nicht.",
         ],
@@ -309,7 +311,7 @@ export const topics: StaffTopics = {
         ],
         notes: [
             "Eine kritische Nachricht bleibt bei allen oben auf dem Bildschirm, bis sie {timeline.understood} wählen. Sie sehen, wie viele bestätigt haben.",
-            "Um eine einzelne Person zu benachrichtigen, tippen Sie @ und wählen Sie den Namen. Greifen Sie im Notfall zum Telefon.",
+            "Um eine einzelne Person zu benachrichtigen, tippen Sie @ und den Namen. Ist er nicht eindeutig, weist das Eingabefeld darauf hin. Greifen Sie im Notfall zum Telefon.",
         ],
     },
     finding: {

@@ -136,7 +136,10 @@ export const topics: StaffTopics = {
             "When you step away, select your picture at the bottom left, then {shell.lock}.",
             "When you have finished, select your picture, then {shell.signOut}. Your data is removed from the computer, and new messages wait for you.",
         ],
-        notes: ["During an outage, lock the screen instead of signing out. Unlocking also works offline."],
+        notes: [
+            "During an outage, lock the screen instead of signing out. Unlocking also works offline.",
+            "Your other devices show a notice of each sign-in at a shared computer. If it wasn’t you, select {recovery.notMe}.",
+        ],
     },
     "add-phone": {
         title: "Add your phone",
@@ -235,7 +238,7 @@ export const topics: StaffTopics = {
             "Write your message: *text* is bold, _text_ is italic, and ~text~ is struck through.",
             {
                 computer: "Press Enter to send. Shift+Enter starts a new line.",
-                phone: "Tap the send button next to the message field.",
+                phone: "Tap the send button next to the message field. The return key starts a new line.",
             },
             {
                 computer: "To reply to a message, point at it and select {timeline.reply}.",
@@ -245,6 +248,7 @@ export const topics: StaffTopics = {
         pictureAlt: "A room with messages and the message field",
         notes: [
             "One tick means sent, and two mean that somebody has read it. A clock means that it is waiting on this device. If it can’t be sent, the reason appears in red.",
+            "To send a text at a set time, write it and select the clock ({composer.later}).",
             "A message’s menu also has {saved.save} and {saved.remind}.",
             "Your organisation’s rules can stop a message, for example one with a card number. Records managers see blocked attempts and the reasons that you give, but not the text. Other apps don’t check these rules.",
         ],
@@ -302,7 +306,7 @@ export const topics: StaffTopics = {
         ],
         notes: [
             "A critical message stays at the top of everybody’s screen until they select {timeline.understood}. You can see how many have done so.",
-            "To notify one person, type @ and choose their name. In an emergency, phone.",
+            "To notify one person, type @ and their name. If the name is unclear, the message field says so. In an emergency, phone.",
         ],
     },
     finding: {

@@ -142,6 +142,7 @@ export const topics: StaffTopics = {
         ],
         notes: [
             "Pendant une panne, verrouillez l’écran au lieu de vous déconnecter. Le déverrouillage fonctionne aussi hors ligne.",
+            "Vos autres appareils signalent chaque connexion sur un ordinateur partagé. Si ce n’était pas vous, choisissez {recovery.notMe}.",
         ],
     },
     "add-phone": {
@@ -241,7 +242,7 @@ export const topics: StaffTopics = {
             "Rédigez votre message : *texte* pour le gras, _texte_ pour l’italique et ~texte~ pour le barré.",
             {
                 computer: "Appuyez sur Entrée pour envoyer, ou sur Maj+Entrée pour aller à la ligne.",
-                phone: "Touchez le bouton d’envoi à côté du champ de saisie.",
+                phone: "Touchez le bouton d’envoi à côté du champ de saisie. La touche Retour passe à la ligne.",
             },
             {
                 computer: "Pour répondre à un message, survolez-le et cliquez sur {timeline.reply}.",
@@ -251,6 +252,7 @@ export const topics: StaffTopics = {
         pictureAlt: "Un salon avec ses messages et le champ de saisie",
         notes: [
             "Une coche : le message est envoyé. Deux coches : quelqu’un l’a lu. Une horloge : il attend sur cet appareil. Si l’envoi échoue, le motif s’affiche en rouge.",
+            "Pour envoyer un texte à une heure précise, rédigez-le, puis choisissez l’horloge ({composer.later}).",
             "Le menu d’un message propose aussi {saved.save} et {saved.remind}.",
             "Les règles de votre organisation peuvent bloquer un message, par exemple s’il contient un numéro de carte. Les responsables voient les tentatives bloquées et vos justifications, mais pas le texte. Les autres applications n’appliquent pas ces règles.",
         ],
@@ -308,7 +310,7 @@ export const topics: StaffTopics = {
         ],
         notes: [
             "Un message critique reste en haut de l’écran de chacun jusqu’à ce qu’il choisisse {timeline.understood}. Vous voyez combien de personnes ont confirmé.",
-            "Pour avertir une seule personne, tapez @ et choisissez son nom. En cas d’urgence, téléphonez.",
+            "Pour avertir une seule personne, tapez @ et son nom. Si le nom est ambigu, le champ de saisie vous le signale. En cas d’urgence, téléphonez.",
         ],
     },
     finding: {

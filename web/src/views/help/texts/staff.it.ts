@@ -137,7 +137,10 @@ export const topics: StaffTopics = {
             "Se ti allontani, seleziona la tua foto in basso a sinistra, poi {shell.lock}.",
             "Quando hai finito, seleziona la tua foto, poi {shell.signOut}. I tuoi dati vengono rimossi dal computer e i nuovi messaggi ti aspettano.",
         ],
-        notes: ["Durante un guasto blocca lo schermo invece di uscire. Lo sblocco funziona anche offline."],
+        notes: [
+            "Durante un guasto blocca lo schermo invece di uscire. Lo sblocco funziona anche offline.",
+            "Gli altri tuoi dispositivi segnalano ogni accesso da un computer condiviso. Se non eri tu, seleziona {recovery.notMe}.",
+        ],
     },
     "add-phone": {
         title: "Aggiungere il tuo telefono",
@@ -236,7 +239,7 @@ export const topics: StaffTopics = {
             "Scrivi il messaggio: *testo* per il grassetto, _testo_ per il corsivo e ~testo~ per il barrato.",
             {
                 computer: "Premi Invio per inviare, o Maiusc+Invio per andare a capo.",
-                phone: "Tocca il pulsante di invio accanto al campo di scrittura.",
+                phone: "Tocca il pulsante di invio accanto al campo di scrittura. Il tasto Invio della tastiera va a capo.",
             },
             {
                 computer: "Per rispondere a un messaggio, passaci sopra con il mouse e seleziona {timeline.reply}.",
@@ -246,6 +249,7 @@ export const topics: StaffTopics = {
         pictureAlt: "Una stanza con i messaggi e il campo di scrittura",
         notes: [
             "Una spunta: il messaggio è inviato. Due spunte: qualcuno lo ha letto. Un orologio: è in attesa su questo dispositivo. Se l’invio non riesce, il motivo compare in rosso.",
+            "Per inviare un testo a un’ora precisa, scrivilo e seleziona l’orologio ({composer.later}).",
             "Nel menu di un messaggio trovi anche {saved.save} e {saved.remind}.",
             "Le regole della tua organizzazione possono fermare un messaggio, ad esempio se contiene un numero di carta. I responsabili vedono i tentativi bloccati e le tue motivazioni, ma non il testo. Le altre app non applicano queste regole.",
         ],
@@ -303,7 +307,7 @@ export const topics: StaffTopics = {
         ],
         notes: [
             "Un messaggio critico resta in cima allo schermo di ognuno finché non seleziona {timeline.understood}. Puoi vedere quanti hanno confermato.",
-            "Per avvisare una sola persona, digita @ e scegli il suo nome. In caso di emergenza, telefona.",
+            "Per avvisare una sola persona, digita @ e il suo nome. Se il nome è ambiguo, il campo di scrittura lo segnala. In caso di emergenza, telefona.",
         ],
     },
     finding: {
