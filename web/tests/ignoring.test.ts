@@ -2,10 +2,10 @@
 /** Ignored users. */
 import { createClient, MatrixEvent, Room } from "matrix-js-sdk";
 import { expect, test } from "vitest";
-import { eventToItem } from "../src/client/timeline/eventToItem.ts";
-import { previewOf } from "../src/client/timeline/preview.ts";
-import { priorityOf } from "../src/client/timeline/priority.ts";
-import { ReactionIndex } from "../src/client/timeline/reactionIndex.ts";
+import { eventToItem } from "../src/client/events/eventToItem.ts";
+import { previewOf } from "../src/client/events/preview.ts";
+import { priorityOf } from "../src/client/events/priority.ts";
+import { ReactionIndex } from "../src/client/events/reactionIndex.ts";
 
 const client = createClient({ baseUrl: "http://localhost", userId: "@me:localhost" });
 const room = new Room("!r:localhost", client, "@me:localhost");

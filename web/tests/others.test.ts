@@ -2,7 +2,7 @@
 /** Messages in the formats of Element Web and Element X. */
 import { createClient, MatrixEvent, Room } from "matrix-js-sdk";
 import { expect, test } from "vitest";
-import { eventToItem, messageContent } from "../src/client/timeline/eventToItem.ts";
+import { eventToItem, messageContent } from "../src/client/events/eventToItem.ts";
 import { SessionOutbox } from "../src/client/messages/outbox.ts";
 import { Polls } from "../src/client/messages/polls.ts";
 import type { Session } from "../src/client/session/session.ts";

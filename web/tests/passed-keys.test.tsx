@@ -2,8 +2,8 @@
 /** The notices of passed keys, of which a crowd of newcomers causes many. */
 import { createClient, MatrixEvent, Room } from "matrix-js-sdk";
 import { expect, test } from "vitest";
-import { eventToItem } from "../src/client/timeline/eventToItem.ts";
-import { latestEvents } from "../src/client/timeline/latestEvents.ts";
+import { eventToItem } from "../src/client/events/eventToItem.ts";
+import { latestEvents } from "../src/client/events/latestEvents.ts";
 import { language } from "../src/i18n/i18n.ts";
 import { type Case, HISTORY_SHARED, needsNotice } from "../src/model/keyRepair.ts";
 import type { StateEventItem } from "../src/model/timeline.ts";

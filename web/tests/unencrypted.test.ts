@@ -2,7 +2,7 @@
 /** The warning for unencrypted messages in encrypted rooms. */
 import { createClient, EventStatus, MatrixEvent, Room } from "matrix-js-sdk";
 import { expect, test } from "vitest";
-import { eventToItem } from "../src/client/timeline/eventToItem.ts";
+import { eventToItem } from "../src/client/events/eventToItem.ts";
 import { CALL_DECLINE, CALL_NOTIFICATION } from "../src/model/calls.ts";
 
 const client = createClient({ baseUrl: "http://localhost", userId: "@me:localhost" });

@@ -8,7 +8,7 @@ import { uploadDeviceKeys } from "./sdk/deviceKeyUpload.ts";
 import { Devices } from "./session/devices.ts";
 import { Drafts } from "./messages/drafts.ts";
 import { eventSender } from "./messages/sendEvent.ts";
-import { fetchServerLifetimes } from "./timeline/messageLifetime.ts";
+import { fetchServerLifetimes } from "./events/messageLifetime.ts";
 import { Messages } from "./messages/messages.ts";
 import { Polls } from "./messages/polls.ts";
 import { MessageFiles } from "./media/messageFiles.ts";

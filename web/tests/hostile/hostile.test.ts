@@ -2,8 +2,8 @@
 /** Hostile content must not run scripts, break the timeline, or deceive. */
 import { createClient, MatrixEvent, Room } from "matrix-js-sdk";
 import { expect, test } from "vitest";
-import { eventToItem } from "../../src/client/timeline/eventToItem.ts";
-import { ReactionIndex } from "../../src/client/timeline/reactionIndex.ts";
+import { eventToItem } from "../../src/client/events/eventToItem.ts";
+import { ReactionIndex } from "../../src/client/events/reactionIndex.ts";
 import {
     displaySize,
     waveformBars,

@@ -16,7 +16,7 @@ import { PHONE_CALL, TELEPHONES } from "../../model/telephones.ts";
 import type { Person } from "../../model/timeline.ts";
 import { MeetingsApi } from "./meetingsApi.ts";
 import { apiPath, request } from "../request.ts";
-import { personOf } from "../timeline/eventToItem.ts";
+import { personOf } from "../events/eventToItem.ts";
 
 const HOST_LEVEL = 50;
 

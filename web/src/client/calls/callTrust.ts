@@ -5,7 +5,7 @@ import { TelephoneWarning } from "../../model/telephones.ts";
 import type { Person } from "../../model/timeline.ts";
 import { encode } from "../bytes.ts";
 import { Identities } from "../sdk/identities.ts";
-import { personOf } from "../timeline/eventToItem.ts";
+import { personOf } from "../events/eventToItem.ts";
 import { findDevice } from "../sdk/olmMachine.ts";
 
 export interface Device {

@@ -19,7 +19,7 @@ import { WritableStore } from "../../model/store.ts";
 import type { Person } from "../../model/timeline.ts";
 import { Failure } from "../failures.ts";
 import { apiPath, request, withFailure } from "../request.ts";
-import { personOf } from "../timeline/eventToItem.ts";
+import { personOf } from "../events/eventToItem.ts";
 import { callsAvailable, saveAvailability } from "./availability.ts";
 import { callMembers, isCallEvent } from "./callEvents.ts";
 import type { ActiveCall } from "./activeCall.ts";

@@ -4,7 +4,7 @@ import type { MatrixRTCSession } from "matrix-js-sdk/lib/matrixrtc/MatrixRTCSess
 import { ConnectionQuality, Track, type Participant, type Room } from "livekit-client";
 import { serverOf } from "../../model/sites.ts";
 import type { Person } from "../../model/timeline.ts";
-import { personOf } from "../timeline/eventToItem.ts";
+import { personOf } from "../events/eventToItem.ts";
 import type { CallOrder } from "./callOrder.ts";
 import type { Gesture, Gestures } from "./gestures.ts";
 import type { HoldNotices } from "./holdNotices.ts";

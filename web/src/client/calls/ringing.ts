@@ -13,7 +13,7 @@ import type { Person } from "../../model/timeline.ts";
 import { apiPath, request, withFailure } from "../request.ts";
 import { isLargeRoom } from "../sdk/largeRooms.ts";
 import { serverNow } from "../serverTime.ts";
-import { personOf } from "../timeline/eventToItem.ts";
+import { personOf } from "../events/eventToItem.ts";
 import { callMembers, ownChangeAt, readInvitations } from "./callEvents.ts";
 import type { CallList } from "./callList.ts";
 

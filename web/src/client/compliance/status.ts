@@ -2,7 +2,7 @@
 import type { MatrixClient } from "matrix-js-sdk";
 import { WritableStore } from "../../model/store.ts";
 import { apiPath, request } from "../request.ts";
-import { fetchServerLifetimes, serverLifetimes } from "../timeline/messageLifetime.ts";
+import { fetchServerLifetimes, serverLifetimes } from "../events/messageLifetime.ts";
 import type { components } from "./api.gen.ts";
 import { logged } from "../../model/failureLog.ts";
 

@@ -2,8 +2,8 @@
 import { RoomEvent, type MatrixClient, type MatrixEvent, type Room } from "matrix-js-sdk";
 import type { FileInfo, Person } from "../../model/timeline.ts";
 import { Store } from "../../model/store.ts";
-import { messageContent, personOf } from "../timeline/eventToItem.ts";
-import { fetchHistoryPage } from "../timeline/historyPages.ts";
+import { messageContent, personOf } from "../events/eventToItem.ts";
+import { fetchHistoryPage } from "../events/historyPages.ts";
 import { logFailure } from "../../model/failureLog.ts";
 
 export interface RoomFile {

@@ -13,7 +13,7 @@ import { toFailure, type FailureKind } from "../failures.ts";
 import { baseUrl, networkFetch } from "../network.ts";
 import { preloadCrypto } from "../preload.ts";
 import { withFailure } from "../request.ts";
-import { personOf } from "../timeline/eventToItem.ts";
+import { personOf } from "../events/eventToItem.ts";
 import { registerGuest } from "../calls/meetingsApi.ts";
 import { admission, persistently } from "./entering.ts";
 import { logged } from "../../model/failureLog.ts";

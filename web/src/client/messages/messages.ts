@@ -17,13 +17,13 @@ import { jsonBytes, CONTENT_BYTES_MAX, splitText } from "../../model/splitText.t
 import type { MessageItem, Person, Reaction } from "../../model/timeline.ts";
 import { WritableStore } from "../../model/store.ts";
 import { cleanName, localpart } from "../../model/names.ts";
-import { eventToItem, personOf } from "../timeline/eventToItem.ts";
+import { eventToItem, personOf } from "../events/eventToItem.ts";
 import { toFailure } from "../failures.ts";
 import type { MessageFiles } from "../media/messageFiles.ts";
 import { serverNow } from "../serverTime.ts";
 import { type AttachedFile, COPIED_FILES } from "../../continuity/outbox/item.ts";
 import type { SessionOutbox } from "./outbox.ts";
-import { roomLifetime } from "../timeline/messageLifetime.ts";
+import { roomLifetime } from "../events/messageLifetime.ts";
 import type { Keyring } from "../keyring/keyring.ts";
 import { readerships, sendReceipts } from "../timeline/readReceipts.ts";
 import type { Timeline } from "../timeline/timeline.ts";

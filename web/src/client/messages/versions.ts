@@ -1,7 +1,7 @@
 /** The versions of an edited message. */
 import { RelationType, type MatrixClient } from "matrix-js-sdk";
 import type { MessageContent } from "../../model/timeline.ts";
-import { messageContent } from "../timeline/eventToItem.ts";
+import { messageContent } from "../events/eventToItem.ts";
 
 const EDITS_MAX = 100;
 

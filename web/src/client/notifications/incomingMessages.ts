@@ -4,9 +4,9 @@ import { cleanName, localpart } from "../../model/names.ts";
 import type { IncomingMessage } from "../../model/notifications.ts";
 import { notificationLevel } from "./notificationLevel.ts";
 import { serverNow } from "../serverTime.ts";
-import { lateArrivalOf } from "../timeline/eventToItem.ts";
-import { previewOf } from "../timeline/preview.ts";
-import { hasPriorityMark, priorityOf } from "../timeline/priority.ts";
+import { lateArrivalOf } from "../events/eventToItem.ts";
+import { previewOf } from "../events/preview.ts";
+import { hasPriorityMark, priorityOf } from "../events/priority.ts";
 import { logged } from "../../model/failureLog.ts";
 import { shownName } from "../people/namesakes.ts";
 

@@ -7,7 +7,7 @@ import type { AlphornClient } from "../client.ts";
 import { toFailure } from "../failures.ts";
 import { decryptFile } from "../media/messageFiles.ts";
 import { serverNow } from "../serverTime.ts";
-import { messageContent } from "../timeline/eventToItem.ts";
+import { messageContent } from "../events/eventToItem.ts";
 import { fetchFilePage, fetchSummary, type FileEntry, type FilePage } from "./privacy.ts";
 import { logged } from "../../model/failureLog.ts";
 

@@ -4,7 +4,7 @@ import { isUnread, type RoomSummary } from "../../model/roomSummary.ts";
 import type { MessageItem } from "../../model/timeline.ts";
 import type { AlphornClient } from "../client.ts";
 import { apiPath, request } from "../request.ts";
-import { eventToItem } from "../timeline/eventToItem.ts";
+import { eventToItem } from "../events/eventToItem.ts";
 import { createRoom } from "./createRoom.ts";
 import { RoomTags } from "./roomTags.ts";
 

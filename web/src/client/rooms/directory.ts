@@ -3,7 +3,7 @@ import { RoomEvent, type MatrixClient } from "matrix-js-sdk";
 import { cleanName, localpart } from "../../model/names.ts";
 import { Store } from "../../model/store.ts";
 import { request, withFailure, apiPath } from "../request.ts";
-import { messageContent } from "../timeline/eventToItem.ts";
+import { messageContent } from "../events/eventToItem.ts";
 import { Failure, isRemoteFailure } from "../failures.ts";
 import { toRoomPreview, type RoomPreview } from "./spaces.ts";
 import { serverOf } from "../../model/sites.ts";

@@ -7,8 +7,8 @@ import {
     type ExportMeta,
     type ExportLabels,
 } from "../../model/roomExport.ts";
-import { messageContent, personOf } from "../timeline/eventToItem.ts";
-import { fetchHistoryPage } from "../timeline/historyPages.ts";
+import { messageContent, personOf } from "../events/eventToItem.ts";
+import { fetchHistoryPage } from "../events/historyPages.ts";
 import { logged } from "../../model/failureLog.ts";
 
 export interface ExportOptions {

@@ -2,7 +2,7 @@
 import { Preset, Visibility, type MatrixClient } from "matrix-js-sdk";
 import { WritableStore } from "../../model/store.ts";
 import type { Person } from "../../model/timeline.ts";
-import { personOf } from "../timeline/eventToItem.ts";
+import { personOf } from "../events/eventToItem.ts";
 import { Failure, isRemoteFailure, toFailure } from "../failures.ts";
 import { request } from "../request.ts";
 import { siteOf } from "../../model/sites.ts";

@@ -20,7 +20,7 @@ import {
 import { cleanName, localpart } from "../../model/names.ts";
 import { levelOf, parsePowerLevels, roleOf, type PowerLevels } from "../../model/powerLevels.ts";
 import { debounceOnce, Store } from "../../model/store.ts";
-import { ownLifetime } from "../timeline/messageLifetime.ts";
+import { ownLifetime } from "../events/messageLifetime.ts";
 import { RESIDENCY, residencyLabels } from "../../model/sites.ts";
 import { logged } from "../../model/failureLog.ts";
 import { shownName } from "../people/namesakes.ts";

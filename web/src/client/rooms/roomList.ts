@@ -17,13 +17,13 @@ import { compareRooms, isSameSummary, type Preview, type RoomSummary } from "../
 import { PHONE_CALL } from "../../model/telephones.ts";
 import type { Priority } from "../../model/timeline.ts";
 import { debounceOnce, Store } from "../../model/store.ts";
-import { classLifetime, roomLifetime, serverLifetimes } from "../timeline/messageLifetime.ts";
+import { classLifetime, roomLifetime, serverLifetimes } from "../events/messageLifetime.ts";
 import { notificationLevel } from "../notifications/notificationLevel.ts";
-import { priorityOf, unconfirmedCritical } from "../timeline/priority.ts";
-import { previewOf } from "../timeline/preview.ts";
-import { lateArrivalOf } from "../timeline/eventToItem.ts";
+import { priorityOf, unconfirmedCritical } from "../events/priority.ts";
+import { previewOf } from "../events/preview.ts";
+import { lateArrivalOf } from "../events/eventToItem.ts";
 import { RESIDENCY, residencyLabels } from "../../model/sites.ts";
-import { isReaction, latestEvents } from "../timeline/latestEvents.ts";
+import { isReaction, latestEvents } from "../events/latestEvents.ts";
 import { isLargeRoom } from "../sdk/largeRooms.ts";
 import { shownName } from "../people/namesakes.ts";
 

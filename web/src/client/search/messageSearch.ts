@@ -5,7 +5,7 @@ import type { HitKind, SearchDoc } from "../../model/search.ts";
 import type { Person } from "../../model/timeline.ts";
 import type { AlphornClient } from "../client.ts";
 import { request } from "../request.ts";
-import { messageContent, personOf } from "../timeline/eventToItem.ts";
+import { messageContent, personOf } from "../events/eventToItem.ts";
 import { openVault } from "../session/session.ts";
 import { Indexer } from "./indexer.ts";
 import { LocalIndex } from "./localIndex.ts";

@@ -1,7 +1,7 @@
 /** Who has read which message. A read mark never claims that somebody has read what they could not decrypt. */
 import { ReceiptType, type MatrixClient, type MatrixEvent, type Room, type Thread } from "matrix-js-sdk";
 import type { Readable } from "../../model/store.ts";
-import { latestEvents } from "./latestEvents.ts";
+import { latestEvents } from "../events/latestEvents.ts";
 import type { ReadMarks } from "./readMarks.ts";
 
 const EVENTS_MAX = 400;

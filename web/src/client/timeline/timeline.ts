@@ -5,18 +5,18 @@ import { urgencyOf } from "../../model/compose.ts";
 import { mentionedIds } from "../../model/mentions.ts";
 import { throttle, type Readable, Store } from "../../model/store.ts";
 import { reuseIfEqual, type MessageItem, type TimelineItem } from "../../model/timeline.ts";
-import { contentOfType, eventToItem, messageContent, personOf } from "./eventToItem.ts";
+import { contentOfType, eventToItem, messageContent, personOf } from "../events/eventToItem.ts";
 import { subscribeToRoom } from "./roomEvents.ts";
-import { roomLifetime, serverLifetimes } from "./messageLifetime.ts";
+import { roomLifetime, serverLifetimes } from "../events/messageLifetime.ts";
 import { serverNow } from "../serverTime.ts";
 import type { PendingEvent, SessionOutbox } from "../messages/outbox.ts";
 import { pendingChangesIn, relationOf, type PendingChanges } from "./pendingChanges.ts";
 import { readerships, type MissingKeyReports, type Readership } from "./readReceipts.ts";
-import { ReactionIndex } from "./reactionIndex.ts";
+import { ReactionIndex } from "../events/reactionIndex.ts";
 import { type TimelineSource, RoomWindow, ThreadWindow } from "./timelineWindow.ts";
 import { logged, logFailure } from "../../model/failureLog.ts";
 import { isLargeRoom } from "../sdk/largeRooms.ts";
-import { isMinor } from "./latestEvents.ts";
+import { isMinor } from "../events/latestEvents.ts";
 
 export interface TimelineView {
     items: readonly TimelineItem[];

@@ -2,8 +2,8 @@
 import { Direction, Method, type IEvent, type MatrixClient, type MatrixEvent, type Room } from "matrix-js-sdk";
 import { networkFetch } from "../network.ts";
 import { logged } from "../../model/failureLog.ts";
-import { isMinor } from "./latestEvents.ts";
-import { without } from "./historyPages.ts";
+import { isMinor } from "../events/latestEvents.ts";
+import { without } from "../events/historyPages.ts";
 import { isLargeRoom } from "../sdk/largeRooms.ts";
 
 /** Consecutive events without gaps. The tokens continue at both ends. */

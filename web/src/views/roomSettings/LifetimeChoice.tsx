@@ -3,7 +3,7 @@
  * permanently.
  */
 import { useEffect, useState } from "react";
-import { fetchServerLifetimes, serverLifetimes } from "../../client/timeline/messageLifetime.ts";
+import { fetchServerLifetimes, serverLifetimes } from "../../client/events/messageLifetime.ts";
 import { effectiveLifetime, LIFETIMES_MS, formatLifetime } from "../../model/messageLifetime.ts";
 import { Button } from "../../design/Button.tsx";
 import { useStore } from "../../design/useStore.ts";
