@@ -1,7 +1,7 @@
 /** The people who can be mentioned in a room. */
 import type { MatrixClient } from "matrix-js-sdk";
 import type { Person } from "../../model/timeline.ts";
-import { personOf } from "../timeline/eventToItem.ts";
+import { personOf } from "../events/eventToItem.ts";
 
 export interface Mentionable {
     /** Without this user. */
