@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use alphorn_tests::binary::{self, environment};
 use alphorn_tests::drill::{self, Drill, Settings};
 use alphorn_tests::nodes::Nodes;
+use alphorn_tests::user::room_path;
 use alphorn_tests::{Client, User, segment};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
@@ -210,6 +211,35 @@ async fn a_node_that_lags_knows_the_files_that_another_has_just_accepted() {
     // On a very slow machine, the node gives up and sends the client to another.
     assert!(file.bytes == "the plan" || file.status == 503, "{}", file.summary());
     assert!(stored.status == 200 || stored.status == 503, "{}", stored.summary());
+}
+
+#[tokio::test]
+async fn a_node_that_lags_skips_no_messages_before_the_token_of_another() {
+    const LAG: Duration = Duration::from_millis(300);
+    let nodes = Nodes::builder().proxies().try_start().await.unwrap();
+    let alice = nodes.register("alice").await;
+    let elsewhere = alice.with_client(nodes.client(1));
+    let room = alice.create_room(json!({})).await;
+    let root = alice.send_text(&room, "Who checks the trolley?").await;
+    nodes.wait_for_all_nodes(&alice, &room_path(&room, &format!("event/{}", segment(&root)))).await;
+
+    nodes.block(1);
+    let relation = json!({ "rel_type": "m.thread", "event_id": root });
+    let content = json!({ "msgtype": "m.text", "body": "I do", "m.relates_to": relation });
+    let reply = alice.send(&room, "m.room.message", content).await;
+    let query = format!("dir=b&from={}", segment(alice.sync(None).await["next_batch"].as_str().unwrap()));
+    let history = room_path(&room, &format!("messages?{query}"));
+    let thread = format!("/_matrix/client/v1/rooms/{room}/relations/{}?{query}", segment(&root));
+
+    let (history, thread, ()) = tokio::join!(elsewhere.get(&history), elsewhere.get(&thread), async {
+        tokio::time::sleep(LAG).await;
+        nodes.unblock(1);
+    });
+
+    // On a very slow machine, the node gives up and sends the client to another.
+    for page in [history, thread].into_iter().filter(|page| page.status != 503) {
+        assert_eq!(page.expect_ok()["chunk"][0]["event_id"], reply);
+    }
 }
 
 /// Returns the immediate sliding sync response, or `None` if the node does not know the connection.

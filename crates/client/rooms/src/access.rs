@@ -18,6 +18,14 @@ pub(crate) async fn read_as<T: Send + 'static>(
     app.engine().read(move |reader| read(&View::new(reader, &user, &device, now_ms))).await
 }
 
+/// Waits until this node has the events before a pagination token. A page would otherwise skip those that it lacks.
+pub(crate) async fn wait_for_token(app: &App, token: Option<Position>) -> Result<(), Refusal> {
+    match token.filter(|at| (Position::START..Position::END).contains(at)) {
+        Some(at) => app.engine().wait_for_record(at.seq()).await,
+        None => Ok(()),
+    }
+}
+
 /// A room that the user can read.
 pub(crate) struct VisibleRoom {
     pub(crate) row: RoomRow,

@@ -55,7 +55,7 @@ async fn sync(
     if let Some(since) = request.since.map(|since| engine.epochs().translate(since))
         && since.epoch >= engine.epochs().current()
     {
-        long_poll::catch_up(engine, since.seq).await?;
+        engine.wait_for_record(since.seq).await?;
     }
     to_device::acknowledge(engine, &polls.deletions, &client, request.since, is_long_poll).await?;
 

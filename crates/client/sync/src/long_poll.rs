@@ -5,10 +5,10 @@ use std::{sync::Arc, time::Duration};
 
 use alphorn_engine::{Engine, Interest, NotificationCount, PollSubscription, Priority, Requester, Topic};
 use alphorn_http::{App, Result};
-use alphorn_model::{Refusal, Seq};
+use alphorn_model::Refusal;
 use alphorn_store::Reader;
 use futures_util::FutureExt as _;
-use tokio::time::{Instant, sleep, sleep_until, timeout};
+use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::{
     attempt::{Attempt, Feeds},
@@ -19,12 +19,6 @@ use crate::{
 
 /// The longest time that a request can wait for changes.
 const TIMEOUT_MAX: Duration = Duration::from_secs(120);
-
-/// How long a client's token can be ahead of this node before the node asks the log whether it is behind.
-const AHEAD_TIMEOUT: Duration = Duration::from_secs(2);
-
-/// How long a request waits for this node if it is behind.
-const BEHIND_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// After this time in the scheduler's queue, it is worth finding out whether a request would deliver an alert.
 const QUEUED_LONG: Duration = Duration::from_millis(200);
@@ -188,26 +182,4 @@ pub(crate) fn interests_of_user(
         interests.extend(row.map(|row| Interest { topic: topic_of(&row.room_id), members: row.joined }));
     }
     Ok(interests)
-}
-
-/// Waits until this node has applied the record in a client's token, which another node may have issued. If the log
-/// does not contain that record, the token is from before the store was restored from a backup.
-///
-/// # Errors
-/// If this node remains behind the log. Clients should then use another one.
-pub(crate) async fn catch_up(engine: &Engine, seq: Seq) -> std::result::Result<(), Refusal> {
-    // Boxed, so that waiting requests do not keep its memory.
-    if seq <= engine.notifier().applied() { Ok(()) } else { Box::pin(wait_for_record(engine, seq)).await }
-}
-
-async fn wait_for_record(engine: &Engine, seq: Seq) -> std::result::Result<(), Refusal> {
-    if timeout(AHEAD_TIMEOUT, engine.notifier().wait_applied_after(seq - 1)).await.is_ok() {
-        return Ok(());
-    }
-    // A node whose NATS server is frozen notices only after some seconds that it is behind, so the log itself is asked.
-    if !engine.is_behind() && engine.read_barrier().await.is_ok() {
-        return Ok(());
-    }
-    let caught_up = timeout(BEHIND_TIMEOUT, engine.notifier().wait_applied_after(seq - 1)).await.is_ok();
-    if caught_up { Ok(()) } else { Err(Refusal::node_behind()) }
 }

@@ -78,7 +78,7 @@ async fn sync(
         .map(|token| engine.epochs().translate(token))
         .filter(|token| token.epoch == engine.epochs().current())
         .map_or(0, |token| token.seq);
-    long_poll::catch_up(engine, request.state.seq.max(acknowledged_seq)).await?;
+    engine.wait_for_record(request.state.seq.max(acknowledged_seq)).await?;
     request.check_not_ahead(engine)?;
     to_device::acknowledge(engine, &polls.deletions, &client, acknowledged, params.timeout > 0).await?;
     // Requests without `pos` return immediately. MSC4186, "Top-level".

@@ -3,9 +3,10 @@
 use std::time::{Duration, Instant};
 
 use alphorn_domain::jws::Flaw;
-use alphorn_model::{ErrorCode, Refusal};
+use alphorn_model::{ErrorCode, Refusal, Seq};
 use alphorn_store::{Reader, StoreError};
 use futures_util::future::BoxFuture;
+use tokio::time::timeout;
 
 use crate::{
     Engine,
@@ -20,6 +21,12 @@ pub(crate) const READ_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Longest duration of one read of the server's background tasks, which examine many rows at once.
 const BACKGROUND_READ_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// How long a client's token can be ahead of this node before the node asks the log whether it is behind.
+const AHEAD_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// How long a request waits for this node if it is behind.
+const BEHIND_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// When clients should repeat a request that timed out. The server may have been busy.
 const TIMEOUT_RETRY_MS: u64 = 10_000;
@@ -153,6 +160,32 @@ impl Engine {
         self.0.log.barrier().await.map_err(|error| {
             tracing::debug!(%error, "read barrier failed");
             Refusal::node_behind()
+        })
+    }
+
+    /// Waits until this node has applied the record in a client's token, which another node may have issued. If the log
+    /// does not contain that record, the token is from before the store was restored from a backup.
+    ///
+    /// # Errors
+    /// If this node remains behind the log. Clients should then use another one.
+    pub async fn wait_for_record(&self, seq: Seq) -> Result<(), Refusal> {
+        // Boxed, so that waiting requests do not keep its memory.
+        if seq <= self.notifier().applied() { Ok(()) } else { self.wait_while_behind(seq).await }
+    }
+
+    fn wait_while_behind(&self, seq: Seq) -> BoxFuture<'_, Result<(), Refusal>> {
+        Box::pin(async move {
+            let applied = || self.notifier().wait_applied_after(seq - 1);
+            if timeout(AHEAD_TIMEOUT, applied()).await.is_ok() {
+                return Ok(());
+            }
+
+            // A node whose NATS server is frozen notices only after some seconds that it is behind, so the log itself is asked.
+            if !self.is_behind() && self.read_barrier().await.is_ok() {
+                return Ok(());
+            }
+
+            timeout(BEHIND_TIMEOUT, applied()).await.map(drop).map_err(|_| Refusal::node_behind())
         })
     }
 

@@ -60,6 +60,8 @@ pub(super) async fn messages(
         filter,
         synapse_pagination: app.config().synapse_pagination,
     };
+    access::wait_for_token(&app, query.from).await?;
+
     let query = Arc::new(query);
     let read = |attempt| {
         let query = Arc::clone(&query);

@@ -94,6 +94,8 @@ async fn get(
         limit: params.limit.unwrap_or(LIMIT).clamp(1, LIMIT_MAX),
         recurse: params.recurse.unwrap_or(false),
     };
+    access::wait_for_token(app, query.from).await?;
+
     let response = access::read_as(app, client, move |view| {
         let room = VisibleRoom::open(view, &room).map_err(|error| match error {
             ReadError::Refused(_) => access::event_not_found().into(),
