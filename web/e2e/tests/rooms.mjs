@@ -75,7 +75,8 @@ export const tests = {
         await b.evaluate(() => history.pushState(null, "", "/chats/%23ward-4b%3Alocalhost"));
         await b.evaluate(() => dispatchEvent(new PopStateEvent("popstate")));
         await until("the address leads to the room", () => new URL(b.url()).pathname === here);
-        await say(a, "ask @beat:localhost");
+        await a.fill(".cmp textarea", "ask @beat:localhost today");
+        await a.press(".cmp textarea", "Enter");
         await a.click('.msg a[data-person="@beat:localhost"]');
         await a.waitForSelector('.dlg h3:has-text("Beat Lüthi")');
         await a.keyboard.press("Escape");
