@@ -1,6 +1,6 @@
 /** Images and videos. Their space is reserved, and filled with a blurred preview until they are loaded. */
 import { Play } from "lucide-react";
-import { useEffect, useRef, useState } from "react";
+import { useEffect, useRef, useState, type ComponentProps } from "react";
 import type { FileInfo, MessageItem } from "../../model/timeline.ts";
 import { displaySize, formatDuration, canShowAs } from "../../model/files.ts";
 import { logged } from "../../model/failureLog.ts";
@@ -43,6 +43,15 @@ interface Props {
     threadId: string | null;
 }
 
+/** Keeps the space of a picture that cannot be shown, so that the text below it stays where it is. */
+function NoPicture({ height, ...card }: ComponentProps<typeof FileCard> & { height: number }) {
+    return (
+        <div className="no-picture" style={{ minHeight: height }}>
+            <FileCard {...card} />
+        </div>
+    );
+}
+
 export function ImageMessage({ file, item, threadId }: Props) {
     const t = useTranslation();
     const roomId = useRoomId();
@@ -51,8 +60,9 @@ export function ImageMessage({ file, item, threadId }: Props) {
         canShowAs("image", file.mime) && (file.thumbnail?.url != null || (file.sizeBytes ?? 0) < LARGEST_SHOWN_BYTES);
     const { url, failed, gone } = useFile(file, item.txnId, "small", showable);
     const [broken, setBroken] = useState(false);
-    if (!showable || broken || failed) return <FileCard file={file} item={item} gone={gone} />;
+    if (!showable) return <FileCard file={file} item={item} gone={gone} />;
     const box = displaySize(file.width, file.height, phone ? SIZE_MAX_PHONE : SIZE_MAX);
+    if (broken || failed) return <NoPicture file={file} item={item} gone={gone} height={box.height} />;
     const caption = item.content.type === "image" ? item.content.caption : null;
     return (
         <button
@@ -84,12 +94,11 @@ export function Sticker({ file, item }: Omit<Props, "threadId">) {
     const showable = (file.sizeBytes ?? 0) < LARGEST_SHOWN_BYTES;
     const { url, failed, gone } = useFile(file, item.txnId, "file", showable);
     const [broken, setBroken] = useState(false);
-    if (!showable || broken || failed) return <FileCard file={file} item={item} gone={gone} />;
+    if (!showable) return <FileCard file={file} item={item} gone={gone} />;
+    const box = displaySize(file.width ?? STICKER_PX, file.height ?? STICKER_PX, STICKER_SIZE);
+    if (broken || failed) return <NoPicture file={file} item={item} gone={gone} height={box.height} />;
     return (
-        <span
-            className="sticker"
-            style={displaySize(file.width ?? STICKER_PX, file.height ?? STICKER_PX, STICKER_SIZE)}
-        >
+        <span className="sticker" style={box}>
             {url && <img src={url} alt={file.name} title={file.name} onError={() => setBroken(true)} />}
         </span>
     );
@@ -111,8 +120,9 @@ export function VideoMessage({ file, item }: Props) {
     const poster = useFile(file, item.txnId, "small", showable && file.thumbnail?.url != null);
     const { url, failed, gone } = useFile(file, item.txnId, "file", play);
     const [broken, setBroken] = useState(false);
-    if (!showable || failed || broken) return <FileCard file={file} item={item} gone={gone} />;
+    if (!showable) return <FileCard file={file} item={item} gone={gone} />;
     const box = displaySize(file.width, file.height, phone ? SIZE_MAX_PHONE : SIZE_MAX);
+    if (broken || failed) return <NoPicture file={file} item={item} gone={gone} height={box.height} />;
     if (url)
         return (
             <video
