@@ -241,7 +241,10 @@ const tests = {
         // Scrolls, because the list does not render all messages at once.
         await page.setViewportSize({ width: 1440, height: 900 });
         for (let at = 0; at < 150; at += 1) await send(`deep-${at}`);
-        await until("the latest message has arrived", async () => (await shown(page, "deep-149")).length === 1);
+        // The list stops following messages that arrive faster than it can show them.
+        await page.waitForSelector('.rrow:has-text("deep-149")');
+        await page.press(".tl", "End");
+        await page.waitForSelector('.chip:has-text("Unread") b', { state: "detached" });
         // Reopens the page, so that older messages have to be loaded.
         await page.evaluate(() => indexedDB.deleteDatabase("matrix-js-sdk:alphorn-sync"));
         await page.reload();

@@ -50,6 +50,10 @@ async function roomOf(name, events) {
         }
     };
     await Promise.all(Array.from({ length: AT_ONCE }, (_none, slot) => work(slot)));
+
+    // A room that is read opens at its end.
+    const { chunk } = await ask(tokens[0], "GET", `/rooms/${room_id}/messages?dir=b&limit=1`);
+    await ask(tokens[0], "POST", `/rooms/${room_id}/receipt/m.read/${chunk[0].event_id}`, {});
     return room_id;
 }
 

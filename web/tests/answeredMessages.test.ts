@@ -1,24 +1,21 @@
-import { MatrixEvent, type Room } from "matrix-js-sdk";
 import { expect, test } from "vitest";
-import { markAnsweredRead } from "../src/client/alerts/answeredMessages.ts";
+import { lastAnswered } from "../src/client/alerts/answeredMessages.ts";
+import { FakeRoom } from "./fakeRoom.ts";
 
 /** Returns the message that receives the receipt. A message is written as "kind alert". */
-async function receipt(messages: string[], { read = "", notLoaded = 0 } = {}) {
-    const events = messages.map((message) => {
+async function receipt(messages: string[], { read = "start", notLoaded = 0 } = {}) {
+    const room = new FakeRoom();
+    room.add({}, { event_id: "start" });
+    room.fill(notLoaded);
+    for (const message of messages) {
         const [notice, id] = message.split(" ");
         const content = { msgtype: notice === "alert" ? "m.text" : "m.notice", "io.alphorn.alert": { id, notice } };
-        return new MatrixEvent({ event_id: message, type: "m.room.message", sender: "@_alerts:x", content });
-    });
-    const unread = messages.slice(messages.indexOf(read) + 1).filter((message) => message.startsWith("alert"));
-    let sent: string | undefined;
-    await markAnsweredRead({
-        myUserId: "@anna:x",
-        getLiveTimeline: () => ({ getEvents: () => events }),
-        getEventReadUpTo: () => read,
-        getUnreadNotificationCount: () => unread.length + notLoaded,
-        client: { sendReadReceipt: (event: MatrixEvent) => (sent = event.getId()) },
-    } as unknown as Room);
-    return sent;
+        room.add(content, { event_id: message, sender: "@_alerts:x" });
+    }
+
+    await room.sync(messages.length + Number(notLoaded === 0), read);
+
+    return lastAnswered(room.history);
 }
 
 test("an answered alert is read up to its confirmation", async () => {

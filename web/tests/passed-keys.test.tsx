@@ -30,7 +30,14 @@ test("a thousand notices do not hide the last message", () => {
     const message = eventOf("m.room.message", { body: "Teams is down" });
     const notices = Array.from({ length: 1_000 }, () => eventOf(HISTORY_SHARED, {}));
 
-    expect([...latestEvents([message, ...notices], 40)].at(-1)).toBe(message);
+    expect(
+        [
+            ...latestEvents(
+                [message, ...notices].map((event) => ({ event })),
+                40,
+            ),
+        ].at(-1)?.event,
+    ).toBe(message);
 });
 
 test.each([

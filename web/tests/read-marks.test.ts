@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { Failure } from "../src/client/failures.ts";
-import { ReadMarks } from "../src/client/timeline/readMarks.ts";
+import { ReadMarks } from "../src/client/history/readMarks.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

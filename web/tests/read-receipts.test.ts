@@ -1,42 +1,55 @@
-import { MatrixEvent, type Room } from "matrix-js-sdk";
 import { expect, test } from "vitest";
 import { readerships, type MissingKeyReports } from "../src/client/timeline/readReceipts.ts";
+import { MAIN } from "../src/model/history/unread.ts";
+import { FakeRoom, ME } from "./fakeRoom.ts";
 
-test("an edited message is read only by those who have read the edit", () => {
-    const event = (id: string, edit?: string) =>
-        ({
-            getId: () => id,
-            getSender: () => "@me",
-            getType: () => "m.room.message",
-            isState: () => false,
-            replacingEventId: () => edit,
-        }) as MatrixEvent;
-    const events = [event("$earlier"), event("$dose", "$edit"), event("$edit")];
-    const receipts: Record<string, object[]> = { $dose: [{ userId: "@anna" }], $edit: [{ userId: "@ben" }] };
-    const room = {
-        myUserId: "@me",
-        hasEncryptionStateEvent: () => false,
-        getReceiptsForEvent: (one: MatrixEvent) => receipts[one.getId()!] ?? [],
-    };
-    const found = readerships(
-        room as unknown as Room,
-        events,
-        { unableToRead: () => [] } as unknown as MissingKeyReports,
-        () => true,
-    );
-    expect(events.map((one) => found.get(one)?.readers)).toEqual([["@ben", "@anna"], ["@ben"], ["@ben"]]);
+const NO_REPORTS = { unableToRead: () => [] } as unknown as MissingKeyReports;
+
+/** `receipts` has the event that each user has read, and their thread. */
+async function readers(room: FakeRoom, receipts: [user: string, id: string, thread?: string][], scope = MAIN) {
+    await room.sync(5_000);
+    const { history } = room;
+    for (const [user, id, thread_id] of receipts)
+        history.receipts.add({ [id]: { "m.read": { [user]: { thread_id } } } });
+
+    const found = readerships(history, scope, history.timeline.live.events, NO_REPORTS, ({ kind }) => kind === "own");
+
+    return Object.fromEntries([...found].map(([id, one]) => [id, one.readers]));
+}
+
+test("an edited message is read only by those who have read the edit", async () => {
+    const room = new FakeRoom();
+    const [earlier, dose] = [room.add({}, { sender: ME }), room.add({}, { sender: ME })];
+    const change = { "m.new_content": { body: "5 mg" }, "m.relates_to": { rel_type: "m.replace", event_id: dose } };
+    const edit = room.add(change, { sender: ME });
+
+    const found = await readers(room, [
+        ["@cem", dose],
+        ["@ben", edit],
+    ]);
+
+    expect(found).toEqual({ [earlier]: ["@ben", "@cem"], [dose]: ["@ben"] });
 });
 
-test("a message keeps its readers when thousands react to it", () => {
-    const message = new MatrixEvent({ type: "m.room.message", event_id: "$news", sender: "@me" });
-    const reactions = Array.from(
-        { length: 3_000 },
-        (_, n) => new MatrixEvent({ type: "m.reaction", event_id: `$${n}`, sender: `@${n}` }),
-    );
-    const room = { myUserId: "@me", hasEncryptionStateEvent: () => false, getReceiptsForEvent: () => [] };
-    const reports = { unableToRead: () => [] };
+test("a receipt in a thread says nothing about the room, and one in the room nothing about a thread", async () => {
+    const room = new FakeRoom();
+    const root = room.add({}, { sender: ME });
+    const reply = room.add({ "m.relates_to": { rel_type: "m.thread", event_id: root } }, { sender: ME });
+    const last = room.add({}, { sender: ME });
+    const receipts: Parameters<typeof readers>[1] = [
+        ["@thread", reply, root],
+        ["@main", last, MAIN],
+        ["@all", last],
+    ];
 
-    const found = readerships(room as never, [message, ...reactions], reports as never, (one) => one === message);
+    expect(await readers(room, receipts)).toEqual({ [root]: ["@main", "@all"], [last]: ["@main", "@all"] });
+    expect(await readers(room, receipts, root)).toEqual({ [reply]: ["@all", "@thread"] });
+});
 
-    expect(found.get(message)?.readers).toHaveLength(3_000);
+test("a message keeps its readers when thousands react to it", async () => {
+    const room = new FakeRoom();
+    const news = room.add({}, { sender: ME });
+    for (let reader = 0; reader < 3_000; reader++) room.add({}, { type: "m.reaction", sender: `@${reader}:x` });
+
+    expect((await readers(room, []))[news]).toHaveLength(3_000);
 });

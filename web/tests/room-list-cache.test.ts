@@ -110,7 +110,7 @@ function room(roomId: string, at: number, membership = "join") {
         getLastActiveTimestamp: () => at,
         getMembersWithMembership: () => [],
         isSpaceRoom: () => false,
-        getLiveTimeline: () => ({ getEvents: () => [] }),
+        timeline: [],
         currentState: { getStateEvents: () => null },
     };
 }
@@ -129,7 +129,7 @@ function list(early: readonly RoomSummary[]) {
         getIgnoredUsers: () => [],
         isUserIgnored: () => false,
     } as unknown as MatrixClient;
-    const rooms = new RoomList(client);
+    const rooms = new RoomList(client, null, null);
     rooms.showCached(early);
     rooms.start();
     return {

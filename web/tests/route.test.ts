@@ -6,6 +6,7 @@ const ROUTES: Route[] = [
     { page: "chats", room: "!abc/def:example.org" },
     { page: "chats", room: "!a:b", panel: "details" },
     { page: "chats", room: "!a:b", panel: "thread", thread: "$x/y" },
+    { page: "chats", room: "!a:b", panel: "thread", thread: "$x", event: "$y" },
     { page: "chats", room: "!a:b", event: "$x" },
     { page: "chats", room: "!a:b", panel: "search", event: "$x" },
     { page: "chats", view: "explore" },

@@ -1,153 +1,210 @@
 /** The loaded part of a room's history. */
-import type { MatrixClient, MatrixEvent } from "matrix-js-sdk";
-import { expect, test, vi } from "vitest";
-import { EVENTS_MAX, RoomWindow } from "../src/client/timeline/timelineWindow.ts";
-
-interface Raw {
-    event_id: string;
-}
+import { expect, test } from "vitest";
+import { FULL_SIZE } from "../src/client/history/roomHistory.ts";
+import { TimelineWindow } from "../src/client/timeline/timelineWindow.ts";
+import { FakeRoom } from "./fakeRoom.ts";
 
 const COUNT = 5000;
 const LIVE = 20;
+const PAGE = 100;
 
-/** A server with many events. Tokens are positions between them, and the newest events are live. */
-function runtime(isHidden = (_index: number) => false) {
-    const event = (index: number): MatrixEvent =>
-        ({ index, getId: () => `$${index}`, status: null, getType: () => "m.room.message" }) as unknown as MatrixEvent;
-    const live = Array.from({ length: LIVE }, (_none, index) => event(COUNT - LIVE + index));
-    let back: string | null = `t${COUNT - LIVE}`;
-    const timeline = {
-        getEvents: () => live,
-        getPaginationToken: () => back,
-        setPaginationToken: (token: string) => (back = token),
-    };
-    const room = {
-        getLiveTimeline: () => timeline,
-        findEventById: () => undefined,
-        currentState: { setUnknownStateEvents: () => undefined },
-    };
-    const asked: string[] = [];
-    const client = {
-        getRoom: () => room,
-        getEventMapper: () => (raw: Raw) => event(Number(raw.event_id.slice(1))),
-        createMessagesRequest: async (_room: string, from: string, limit: number, dir: string) => {
-            asked.push(`${dir}${from}`);
-            const at = Number(from.slice(1));
-            const indexes =
-                dir === "b"
-                    ? Array.from({ length: Math.min(limit, at) }, (_n, index) => at - 1 - index)
-                    : Array.from({ length: Math.min(limit, COUNT - at) }, (_n, index) => at + index);
-            const end = dir === "b" ? at - indexes.length : at + indexes.length;
-            return {
-                chunk: indexes.filter((index) => !isHidden(index)).map((index) => ({ event_id: `$${index}` })),
-                state: [],
-                end: (dir === "b" && end === 0) || (dir === "f" && end === COUNT) ? undefined : `t${end}`,
-            };
-        },
-    };
-    return { window: new RoomWindow(client as unknown as MatrixClient, "!r:x"), live, asked, client, room };
+async function opened(room: FakeRoom, root: string | null = null): Promise<TimelineWindow> {
+    await room.sync(LIVE);
+    const window = new TimelineWindow(room.history, root, () => {});
+    window.showEnd();
+
+    return window;
 }
 
-const indexes = (window: RoomWindow): number[] =>
-    window.events().map((event) => (event as unknown as { index: number }).index);
+function filled(count = COUNT, members?: number): FakeRoom {
+    const room = new FakeRoom(members);
+    room.fill(count);
 
-function unbroken(numbers: readonly number[]): boolean {
-    return numbers.every((number, at) => at === 0 || number === numbers[at - 1]! + 1);
+    return room;
 }
+
+const numbers = (window: TimelineWindow): number[] => window.visible().events.map(({ id }) => Number(id.slice(1)));
+const isUnbroken = (all: readonly number[]): boolean => all.every((number, at) => number === all[0]! + at);
+const textOf = (window: TimelineWindow, id: string): unknown =>
+    window
+        .visible()
+        .events.find((held) => held.id === id)
+        ?.event.getContent().body;
+const replyTo = (root: string) => ({ "m.relates_to": { rel_type: "m.thread", event_id: root } });
+const editOf = (id: string, body: string) => ({
+    "m.new_content": { msgtype: "m.text", body },
+    "m.relates_to": { rel_type: "m.replace", event_id: id },
+});
 
 test("history continues after a page without events", async () => {
-    const { window } = runtime((index) => index >= COUNT - 300);
-    for (let page = 0; page < 3 && window.hasOlder; page++) await window.loadOlder();
-    expect(indexes(window)).toContain(COUNT - 301);
+    const room = filled();
+    room.isHidden = (event) => event.origin_server_ts! > COUNT - 300;
+    const window = await opened(room);
+
+    for (let page = 0; page < 3; page++) await window.loadOlder();
+
+    expect(numbers(window)).toContain(COUNT - 301);
 });
 
 test("scrolling to the beginning and back shows no gaps, and the number of events is limited", async () => {
-    const { window } = runtime();
-    let most = 0;
-    while (window.hasOlder) {
+    const room = filled();
+    const window = await opened(room);
+    const check = (): void => {
+        room.history.shrink(0);
+        expect(isUnbroken(numbers(window))).toBe(true);
+        expect(numbers(window).length).toBeLessThanOrEqual(FULL_SIZE.max + PAGE);
+        expect(room.history.held.size).toBeLessThan(COUNT / 2);
+    };
+
+    while (window.stretch.before !== null) {
         await window.loadOlder();
         window.trim("newer");
-        most = Math.max(most, indexes(window).length);
-        expect(unbroken(indexes(window))).toBe(true);
+        check();
     }
-    expect(indexes(window)[0]).toBe(0);
-    expect(window.hasNewer).toBe(true);
-    while (window.hasNewer) {
+    expect(numbers(window)[0]).toBe(0);
+    expect(window.stretch.after).not.toBeNull();
+
+    while (window.stretch.after !== null) {
         await window.loadNewer();
         window.trim("older");
-        most = Math.max(most, indexes(window).length);
-        expect(unbroken(indexes(window))).toBe(true);
+        check();
     }
-    expect(indexes(window).at(-1)).toBe(COUNT - 1);
-    expect(window.hasOlder).toBe(true);
-    expect(most).toBeLessThanOrEqual(EVENTS_MAX + LIVE + 100);
+    expect(numbers(window).at(-1)).toBe(COUNT - 1);
+    expect(window.stretch.before).not.toBeNull();
 });
 
-test("jumping to the end", async () => {
-    const { window } = runtime();
-    for (let page = 0; page < 30; page++) {
-        await window.loadOlder();
-        window.trim("newer");
-    }
-    expect(window.hasNewer).toBe(true);
-    window.jumpToEnd();
-    expect(indexes(window)).toEqual(Array.from({ length: LIVE }, (_none, index) => COUNT - LIVE + index));
+test("new events are appended only while the end is shown, and jumping there finds them", async () => {
+    const room = filled();
+    const window = await opened(room);
+    room.add();
+    await room.sync(LIVE);
+    expect(numbers(window).at(-1)).toBe(COUNT);
+
+    await window.showAround("$7", () => true);
+    room.add();
+    await room.sync(LIVE);
+    expect(numbers(window)).toEqual([7]);
+
+    window.showEnd();
+    expect(numbers(window).at(-1)).toBe(COUNT + 1);
 });
 
-test("new live events are appended while the end is loaded", async () => {
-    const { window, live } = runtime();
+test("after a gap, the previous events remain, and lead to the newer ones with their edits and deletions", async () => {
+    const room = filled(50);
+    const window = await opened(room);
+    room.add(editOf("$48", "corrected"));
+    room.add({}, { type: "m.room.redaction", content: { redacts: "$49" } });
+    room.fill(150);
+    await room.sync(LIVE);
+    expect(numbers(window).at(-1)).toBe(49);
+
+    await window.fillGapAfter(room.history.beforeGap!);
+
+    expect(window.stretch.after).toBeNull();
+    expect(isUnbroken(numbers(window))).toBe(true);
+    expect([textOf(window, "$48"), textOf(window, "$49")]).toEqual(["corrected", undefined]);
+});
+
+test("the deletion of an edit brings back the version before it", async () => {
+    const room = filled(1);
+    const window = await opened(room);
+    room.add(editOf("$0", "second"));
+    const third = room.add(editOf("$0", "third"));
+    room.add(editOf("$0", "forged"), { sender: "@eve:x" });
+    await room.sync(LIVE);
+    expect(textOf(window, "$0")).toBe("third");
+
+    room.add({}, { type: "m.room.redaction", content: { redacts: third } });
+    await room.sync(LIVE);
+
+    expect(textOf(window, "$0")).toBe("second");
+});
+
+test("a message stays when its only edit is deleted, or is not by its author", async () => {
+    const room = filled(3);
+    const window = await opened(room);
+    const edit = room.add(editOf("$0", "second"));
+    room.add(editOf("$1", "forged"), { sender: "@eve:x" });
+    room.add({}, { type: "m.room.redaction", content: { redacts: edit } });
+    await room.sync(LIVE);
+
+    expect(numbers(window)).toEqual([0, 1, 2, 3, 4, 5]);
+    expect([textOf(window, "$0"), textOf(window, "$1")]).toEqual(["0", "1"]);
+});
+
+test("a deletion that the server could not check has no effect", async () => {
+    const room = filled(1);
+    const relation = { "m.relates_to": { rel_type: "m.reference", event_id: "$0" } };
+    const forged = room.add({}, { type: "m.room.encrypted", sender: "@eve:x", content: relation });
+    const window = await opened(room);
+    const clearEvent = { type: "m.room.redaction", content: { redacts: "$0" } };
+
+    await room.history.held
+        .find(forged)!
+        .event.attemptDecryption({ decryptEvent: async () => ({ clearEvent }) } as never);
+
+    expect(textOf(window, "$0")).toBe("0");
+});
+
+test("a jump to the first message of a thread without replies stays at its end", async () => {
+    const window = await opened(filled(1), "$0");
+
+    expect(await window.showAround("$0", () => true)).toBe(true);
+    expect(window.stretch.after).toBeNull();
+});
+
+test("a thread shows its first message only when no reply is missing in between", async () => {
+    const room = filled(1);
+    room.fill(150, replyTo("$0"));
+    const window = await opened(room, "$0");
+
     await window.loadOlder();
-    live.push({ index: COUNT, getId: () => `$${COUNT}` } as unknown as MatrixEvent);
-    expect(indexes(window).at(-1)).toBe(COUNT);
-    for (let page = 0; page < 20; page++) {
-        await window.loadOlder();
-        window.trim("newer");
-    }
-    expect(indexes(window)).not.toContain(COUNT);
+    expect(numbers(window)[0]).toBe(31);
+
+    await window.loadOlder();
+    expect(numbers(window)).toHaveLength(151);
+    expect(isUnbroken(numbers(window))).toBe(true);
 });
 
-test("after a gap in the live events, previous ones remain and lead to newer ones", async () => {
-    const { window, live } = runtime();
-    const before = live.splice(0);
-    live.push({
-        index: COUNT + 500,
-        getId: () => `$${COUNT + 500}`,
-        status: null,
-        getType: () => "m.room.message",
-    } as unknown as MatrixEvent);
-    window.onLiveReset(before, `t${COUNT - LIVE}`, `t${COUNT}`, true);
-    expect(indexes(window).at(-1)).toBe(COUNT - 1);
-    expect(window.hasNewer).toBe(true);
-    window.jumpToEnd();
-    expect(indexes(window)).toEqual([COUNT + 500]);
+test("a thread reaches its end after a gap, although the only reply of the last sync was deleted", async () => {
+    const room = filled(1);
+    const window = await opened(room, "$0");
+    window.visible();
+    room.add(replyTo("$0"));
+    room.fill(30);
+    const deleted = room.add(replyTo("$0"));
+    await room.sync(5);
+    room.add({}, { type: "m.room.redaction", content: { redacts: deleted } });
+    room.isHidden = (event) => event.event_id === deleted;
+    await room.sync(5);
+
+    await window.loadNewer();
+
+    expect(window.stretch.after).toBeNull();
+    expect(numbers(window)).toEqual([0, 1, 32]);
 });
 
 test.each([
     [20, false],
     [3_000, true],
 ])("after a page of joins, a room of %d skips the others: %s", async (members, skips) => {
-    const { window, client, room } = runtime();
-    Object.assign(room, { getJoinedMemberCount: () => members });
-    const chunk = Array.from({ length: 100 }, (_, n) => ({ event_id: `$${n}`, type: "m.room.member" }));
-    const pages = vi.spyOn(client, "createMessagesRequest").mockResolvedValueOnce({ chunk, state: [], end: "t100" });
+    const room = filled(10, members);
+    room.fill(300, {}, { type: "m.room.member", state_key: "@new:x", content: { membership: "join" } });
+    const window = await opened(room);
 
     await window.loadOlder();
     await window.loadOlder();
 
-    expect(JSON.stringify(pages.mock.lastCall).includes('"not_types":["m.room.member"]')).toBe(skips);
+    expect(room.requests.at(-1)!.includes('"not_types":["m.room.member"]')).toBe(skips);
 });
 
-test("a stored timeline without a token does not become the beginning of the room after a gap", async () => {
-    const { window, live, client } = runtime();
-    const authedRequest = vi.fn().mockRejectedValueOnce(new TypeError("no node answers"));
-    Object.assign(client, { http: { authedRequest } });
-    window.onLiveReset(live, null, `t${COUNT}`, true);
+test("a stored timeline without events does not become the beginning of the room", async () => {
+    const room = filled(50);
+    await room.sync(0);
+    room.add();
+    const window = await opened(room);
 
-    await window.loadOlder().catch(() => {});
-    expect(window.hasOlder).toBe(true);
-
-    authedRequest.mockResolvedValue({ start: `t${COUNT - LIVE}` });
     await window.loadOlder();
-    expect(indexes(window).length).toBeGreaterThan(LIVE);
-    expect(unbroken(indexes(window))).toBe(true);
+
+    expect(numbers(window)).toHaveLength(51);
 });

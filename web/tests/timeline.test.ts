@@ -56,8 +56,8 @@ test("each day has a date line", () => {
 
 test('the "new" line is before the first unread message of another user', () => {
     const items = [message("a", "x", START), message("b", "me", START + MINUTE), message("c", "x", START + 2 * MINUTE)];
-    expect(kinds(items, "a")).toEqual(["day", "a+", "b+", "new", "c+"]);
-    expect(kinds(items, "c")).toEqual(["day", "a+", "b+", "c+"]);
+    expect(kinds(items, "c")).toEqual(["day", "a+", "b+", "new", "c+"]);
+    expect(kinds(items, null)).toEqual(["day", "a+", "b+", "c+"]);
 });
 
 test("unsent messages are below their own line", () => {
@@ -81,7 +81,7 @@ const stateEvent = (id: string, kind: "joined" | "left"): TimelineItem => ({
 
 test("direct chats only show state events that matter", () => {
     const items = [stateEvent("s", "joined"), message("a", "x", START), stateEvent("t", "left")];
-    const rows = (direct: boolean): string[] => timelineRows(items, "s", direct).map((row) => row.row);
+    const rows = (direct: boolean): string[] => timelineRows(items, "a", direct).map((row) => row.row);
     expect(rows(false)).toEqual(["day", "state-events", "new", "message", "state-events"]);
     expect(rows(true)).toEqual(["day", "new", "message", "state-events"]);
 });

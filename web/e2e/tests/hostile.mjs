@@ -60,6 +60,9 @@ export const tests = {
             });
         await send("m.room.message", { msgtype: "m.text", body: "the last one" });
         assert.ok(taken > 200, `the server took ${taken}`);
+        // The list stops following messages that arrive faster than it can show them.
+        await page.waitForSelector('.rrow:has-text("the last one")');
+        await page.press(".tl", "End");
         await page.waitForSelector('.msg:has-text("the last one")');
         // Scrolls through all messages, and sends one at the end.
         for (let screen = 0; screen < 60; screen++) {

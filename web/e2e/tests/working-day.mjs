@@ -117,10 +117,10 @@ export const tests = {
         await chatsMenu(a, "Mark all as read");
         await a.waitForSelector('.chip:has-text("Unread") b', { state: "detached" });
 
-        await chatsMenu(a, "My threads");
-        await a.waitForSelector(".own-thread");
+        await a.click('.chip:has-text("Mentions")');
+        await a.waitForSelector(".rrow.mention");
         await inspect(a, "threads");
-        await a.click('.own-thread:has-text("Give 10 mg")');
+        await a.click('.rrow.mention:has-text("Done")');
         await a.waitForSelector('.msg:has-text("Done")');
         await chatsMenu(a, "Notes to self");
         await a.waitForURL(notes);

@@ -3,6 +3,9 @@ import * as sdk from "matrix-js-sdk";
 import { loadWithRetry } from "../model/loadWithRetry.ts";
 import { WritableStore } from "../model/store.ts";
 import { Account } from "./session/account.ts";
+import { Histories } from "./history/histories.ts";
+import { Reading } from "./history/reading.ts";
+import { Unread } from "./history/unread.ts";
 import { IncomingMessages } from "./notifications/incomingMessages.ts";
 import { uploadDeviceKeys } from "./sdk/deviceKeyUpload.ts";
 import { Devices } from "./session/devices.ts";
@@ -76,6 +79,9 @@ function createSyncStore(): sdk.IndexedDBStore {
 
 export class AlphornClient {
     readonly sdk: sdk.MatrixClient;
+    readonly histories: Histories;
+    readonly unread: Unread;
+    readonly reading: Reading;
     readonly rooms: RoomList;
     readonly spaces: SpacesStore;
     readonly sites: Sites;
@@ -98,6 +104,8 @@ export class AlphornClient {
     readonly notificationSettings: NotificationSettings;
     /** False until the first sync response. Until then, views show stored data. */
     readonly synced = new WritableStore(false);
+    /** False until the server has answered a sync of this page. */
+    readonly isUpToDate = new WritableStore(false);
     /** False until the stores are open. Until then, only the cached room list is available. */
     readonly storesReady = new WritableStore(false);
     drafts!: Drafts;
@@ -145,7 +153,12 @@ export class AlphornClient {
         setAuthorizer(
             session.refreshToken ? new TokenRefresher(session, (token) => this.sdk.setAccessToken(token)) : null,
         );
-        this.rooms = new RoomList(this.sdk);
+        this.histories = new Histories(this.sdk, () => continuity.session.getSnapshot()?.liveWriter ?? null);
+        this.unread = new Unread(this.sdk, this.histories);
+        this.reading = new Reading(this.sdk, this.histories, this.unread, (event) =>
+            this.keyring.missing.holdsReceipt(event),
+        );
+        this.rooms = new RoomList(this.sdk, this.histories, this.unread);
         this.spaces = new SpacesStore(this.sdk);
         this.sites = new Sites(this.sdk);
         this.media = new Media(this.sdk);
@@ -163,10 +176,14 @@ export class AlphornClient {
                 void this.security.onVerifiedByOtherDevice();
             },
         );
-        this.incomingMessages = new IncomingMessages(this.sdk, (roomId) => this.rooms.find(roomId)?.kind === "person");
+        this.incomingMessages = new IncomingMessages(
+            this.sdk,
+            this.histories,
+            (roomId) => this.rooms.find(roomId)?.kind === "person",
+        );
         this.notificationSettings = new NotificationSettings(this.sdk);
         this.keySharing = new KeySharing(this.sdk);
-        this.trust = new Trust(this.sdk);
+        this.trust = new Trust(this.sdk, (roomId, eventId) => this.histories.find(roomId, eventId));
         this.devices = new Devices(this.sdk, this.reauthentication);
         this.account = new Account(this.sdk, this.reauthentication, (seen) =>
             this.me.set({ ...this.me.getSnapshot(), ...seen }),
@@ -245,9 +262,8 @@ export class AlphornClient {
         this.keyring = new Keyring(this.sdk, this.security, this.synced);
         await this.keyring.start();
         if (this.session.fresh) await uploadDeviceKeys(this.sdk);
-        this.messages = new Messages(this.sdk, this.outbox, this.files, this.keyring);
+        this.messages = new Messages(this.sdk, this.outbox, this.files, this.keyring, this.histories);
         this.polls = new Polls(this.sdk, this.outbox);
-        this.messages.findInTimelines = (roomId, eventId) => this.#timelines.get(roomId)?.find(eventId);
         this.#watchEchoes();
         this.sdk.on(sdk.HttpApiEvent.SessionLoggedOut, (error) => this.#onEnded(error?.data?.soft_logout === true));
         this.sdk.on(sdk.ClientEvent.Sync, (state, _before, data) => {
@@ -256,6 +272,7 @@ export class AlphornClient {
                 this.locked.set(false);
                 if (!this.synced.getSnapshot()) this.#onFirstSync();
                 this.synced.set(true);
+                if (state === sdk.SyncState.Syncing) this.isUpToDate.set(true);
                 this.#updateProfile();
             }
         });
@@ -276,7 +293,8 @@ export class AlphornClient {
         await this.sdk.startClient({
             lazyLoadMembers: true,
             initialSyncLimit: await this.#initialSyncLimit(),
-            threadSupport: true,
+            // Threads are part of `histories`. The SDK's own would take replies out of the room's sequence of events.
+            threadSupport: false,
         });
         this.#updateProfile();
         void this.#fetchProfile();
@@ -313,17 +331,17 @@ export class AlphornClient {
         const open = this.#timelines.get(key);
         const timeline =
             open ??
-            new Timeline(
-                this.sdk,
-                roomId,
-                this.outbox,
-                this.messages.pendingDeletions,
-                this.keyring.requests,
-                threadId,
-            );
+            new Timeline(this.sdk, roomId, threadId, {
+                histories: this.histories,
+                unread: this.unread,
+                reading: this.reading,
+                outbox: this.outbox,
+                pendingDeletions: this.messages.pendingDeletions,
+                reports: this.keyring.requests,
+            });
         this.#timelines.delete(key);
         this.#timelines.set(key, timeline);
-        const [oldest] = this.#timelines.keys();
+        const [oldest] = [...this.#timelines].find(([, one]) => !one.isShown) ?? [];
         if (this.#timelines.size > OPEN_TIMELINES_MAX && oldest) {
             this.#timelines.get(oldest)?.close();
             this.#timelines.delete(oldest);

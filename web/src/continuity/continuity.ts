@@ -6,6 +6,7 @@ import { failoverFetch, type Fetch } from "./failover.ts";
 import { ResponseCache } from "./history/responseCache.ts";
 import { type BrowserCache, FileCache } from "./history/fileCache.ts";
 import { History } from "./history/history.ts";
+import { LiveWriter } from "./history/liveWriter.ts";
 import { SyncJournal } from "./history/syncJournal.ts";
 import { offlineFetch } from "./history/offlineFetch.ts";
 import { deleteSessionDatabase, hasFreeSpace, openSessionDatabase, type SessionDatabase } from "./sessionDatabase.ts";
@@ -126,6 +127,7 @@ export class SessionContinuity {
     readonly outbox: Outbox;
     readonly notice: NoticeStore;
     readonly history: History | null;
+    readonly liveWriter: LiveWriter | null;
     readonly fetch: Fetch;
     readonly #parent: Continuity;
     readonly #platform: Platform;
@@ -152,6 +154,7 @@ export class SessionContinuity {
         this.#name = name;
         this.#database = database;
         this.history = database && reading ? new History(database, () => runtime.now()) : null;
+        this.liveWriter = this.history && new LiveWriter(runtime, this.history);
         this.outbox = new Outbox({
             records: database && vault ? new OutboxRecords(database, vault) : null,
             clock: parent.clock,

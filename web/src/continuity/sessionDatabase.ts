@@ -43,6 +43,8 @@ export interface EventRow {
     place: number;
     id: string;
     event: Event;
+    /** The id of the event directly before it; null if that is not known. Version 1.1 did not store it. */
+    previous?: string | null;
 }
 
 export interface SegmentRow {
@@ -51,7 +53,7 @@ export interface SegmentRow {
     /** The first and the last place in use. */
     first: number;
     last: number;
-    /** Where history continues before the first event, once that is known. */
+    /** Where version 1.1 continued before the first event. */
     before: { segment: number; place: number } | null;
     /** The room has no events before the first one. */
     whole?: boolean;

@@ -7,6 +7,8 @@ export interface IncomingMessage {
     roomId: string;
     roomName: string;
     eventId: string;
+    /** The first message of its thread. */
+    threadId?: string | null;
     sender: { id: string; name: string };
     direct: boolean;
     preview: Preview | null;

@@ -31,7 +31,10 @@ export interface RoomSummary {
     /** The number of users who have asked to join, if this user may accept them. */
     knocks: number;
     members: number;
+    /** The unread messages, with those in threads. */
     unread: number;
+    /** Older ones are still being looked for, or are too far back. */
+    isLowerBound?: boolean;
     mentions: number;
     /** Marked as unread by the user. */
     markedUnread: boolean;
@@ -91,13 +94,12 @@ export function filterRooms(
     const matches = matcherOf(words);
     const joined = new Set(rooms.map((room) => (room.membership === "join" ? room.id : "")));
     return rooms.filter((room) => {
-        // The old room is hidden for members of the new one.
-        if (room.successor && joined.has(room.successor)) return false;
+        // The old room is hidden for members of the new one, once they have read it.
+        if (room.successor && joined.has(room.successor) && !isUnread(room)) return false;
         if (room.isPhoneCall) return false;
         if (room.isSpace && room.membership !== "invite") return false;
         if (inside && room.membership !== "invite" && !inside.has(room.id)) return false;
         if (filter === "unread" && !isUnread(room) && room.membership !== "invite") return false;
-        if (filter === "mentions" && room.mentions === 0) return false;
         if (filter === "people" && room.kind !== "person") return false;
         return matches(room.name);
     });
@@ -126,7 +128,30 @@ export function sectionsOf(rooms: readonly RoomSummary[]): ListRow[] {
 
 /** The number in the navigation. */
 export function unreadConversations(rooms: readonly RoomSummary[]): number {
-    return rooms.filter((room) => !room.isSpace && (room.membership === "invite" || isUnread(room))).length;
+    return rooms.filter((room) => isChat(room) && (room.membership === "invite" || isUnread(room))).length;
+}
+
+export function unreadMentions(rooms: readonly RoomSummary[]): number {
+    return rooms.reduce((sum, room) => sum + (isChat(room) ? room.mentions : 0), 0);
+}
+
+/** The chat to read after this one: those with a mention come first, and otherwise the list's order counts. */
+export function nextUnreadRoom(rooms: readonly RoomSummary[], current: string): RoomSummary | undefined {
+    const unread = rooms.filter((room) => room.id !== current && isChat(room) && isUnread(room));
+
+    return unread.find((room) => room.priority || room.mentions > 0) ?? unread[0];
+}
+
+const isChat = (room: RoomSummary): boolean => !room.isSpace && !room.isPhoneCall;
+
+const EXACT_COUNT_MAX = 999;
+const LOWER_BOUND_MAX = 99;
+
+/** A number of unread messages, for a badge. */
+export function formatCount(count: number, isLowerBound = false): string {
+    const most = isLowerBound ? LOWER_BOUND_MAX : EXACT_COUNT_MAX;
+
+    return isLowerBound || count > most ? `${Math.min(count, most)}+` : String(count);
 }
 
 const SMALL_ROOM_MEMBERS_MAX = 100;

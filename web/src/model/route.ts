@@ -51,13 +51,13 @@ function decode(segment: string | undefined): string | undefined {
 }
 
 export function parseRoute(pathname: string): Route {
-    const [place, first, second, third] = pathname.split("/").filter(Boolean);
+    const [place, first, second, third, fourth] = pathname.split("/").filter(Boolean);
     const one = decode(first);
     switch (place) {
         case undefined:
             return { page: "chats" };
         case "chats":
-            return chatRoute(one, second, decode(third));
+            return chatRoute(one, second, decode(third), decode(fourth));
         case "calls":
             return one === "test" ? { page: place, test: true } : { page: place };
         case "people":
@@ -78,7 +78,12 @@ export function parseRoute(pathname: string): Route {
     }
 }
 
-function chatRoute(room: string | undefined, what: string | undefined, which: string | undefined): Route {
+function chatRoute(
+    room: string | undefined,
+    what: string | undefined,
+    which: string | undefined,
+    reply?: string,
+): Route {
     if (!room) return { page: "chats" };
     // Room ids begin with another character.
     if (room === "explore" || room === "search" || room === "saved") return { page: "chats", view: room };
@@ -86,6 +91,8 @@ function chatRoute(room: string | undefined, what: string | undefined, which: st
     if (room === "space") return space ? { page: "chats", view: "space", space } : { page: "chats" };
     if (what === "search" && which) return { page: "chats", room, panel: "search", event: which };
     if (what === "details" || what === "search" || what === "pinned") return { page: "chats", room, panel: what };
+    if (what === "thread" && which && reply)
+        return { page: "chats", room, panel: "thread", thread: which, event: reply };
     if (what === "thread" && which) return { page: "chats", room, panel: "thread", thread: which };
     if (what === "event" && which) return { page: "chats", room, event: which };
     return { page: "chats", room };
@@ -102,7 +109,7 @@ export function formatRoute(route: Route): string {
             if (route.view === "space") return path("chats", "space", route.space);
             if (route.view) return path("chats", route.view);
             if (!route.room) return "/";
-            if (route.panel === "thread") return path("chats", route.room, "thread", route.thread);
+            if (route.panel === "thread") return path("chats", route.room, "thread", route.thread, route.event);
             if (route.panel === "search") return path("chats", route.room, "search", route.event);
             if (route.panel) return path("chats", route.room, route.panel);
             if (route.event) return path("chats", route.room, "event", route.event);

@@ -99,6 +99,10 @@ export interface ThreadSummary {
     count: number;
     lastAt: number;
     people: readonly Person[];
+    /** The number of unread replies. */
+    unread?: number;
+    /** One of them mentions this user. */
+    mentionsMe?: boolean;
 }
 
 export interface MessageItem {
@@ -197,24 +201,19 @@ const SHOWN_IN_DIRECT_CHATS: readonly StateChange["kind"][] = [
 ];
 
 /**
- * Adds date lines and the "new" line, and groups messages of one sender. `readUpTo`: the last event before the "new" line.
+ * Adds date lines and the "new" line, and groups messages of one sender. `firstNew`: the event below the "new" line.
  * `direct`: the room is a direct chat.
  */
-export function timelineRows(all: readonly TimelineItem[], readUpTo: string | null, direct = false): Row[] {
+export function timelineRows(all: readonly TimelineItem[], firstNew: string | null, direct = false): Row[] {
     const rows: Row[] = [];
     let before: TimelineItem | null = null;
-    let newLine = false;
     let onlyHere = false;
     let day = 0;
     const dayKeys = new Set<string>();
-    let newWaits = false;
     const isShown = (item: TimelineItem): boolean =>
         !direct || item.kind === "message" || SHOWN_IN_DIRECT_CHATS.includes(item.change.kind);
     for (const item of all) {
-        if (!isShown(item)) {
-            if (readUpTo !== null && item.eventId === readUpTo) newWaits = true;
-            continue;
-        }
+        if (!isShown(item)) continue;
         // The timeline has the order of arrival.
         const at = item.arrivedAt ?? item.at;
         if (!day || !sameDay(day, at)) {
@@ -225,9 +224,8 @@ export function timelineRows(all: readonly TimelineItem[], readUpTo: string | nu
             day = at;
             before = null;
         }
-        if (newWaits && !newLine && !item.own && item.kind === "message") {
+        if (firstNew !== null && item.eventId === firstNew) {
             rows.push({ row: "new", key: "new", at: item.at });
-            newLine = true;
             before = null;
         }
         if (item.kind === "message" && item.state === "waiting" && !onlyHere) {
@@ -237,9 +235,15 @@ export function timelineRows(all: readonly TimelineItem[], readUpTo: string | nu
         }
         pushItem(rows, item, before);
         before = item;
-        if (readUpTo !== null && item.eventId === readUpTo) newWaits = true;
     }
     return rows;
+}
+
+/** The ids of the events that a row shows. */
+export function eventsOf(row: Row): string[] {
+    const items = row.row === "message" ? [row.item] : "items" in row ? row.items : [];
+
+    return items.flatMap((item) => item.eventId ?? []);
 }
 
 function pushItem(rows: Row[], item: TimelineItem, before: TimelineItem | null): void {

@@ -6,7 +6,7 @@ import { ServerClock } from "../../src/continuity/serverClock.ts";
 import { failoverFetch, type Fetch } from "../../src/continuity/failover.ts";
 import { ResponseCache } from "../../src/continuity/history/responseCache.ts";
 import { type BrowserCache, FileCache } from "../../src/continuity/history/fileCache.ts";
-import { History, type Page } from "../../src/continuity/history/history.ts";
+import { History, UNPROVEN, type LivePart, type Page } from "../../src/continuity/history/history.ts";
 import { SyncJournal } from "../../src/continuity/history/syncJournal.ts";
 import { offlineFetch } from "../../src/continuity/history/offlineFetch.ts";
 import { openSessionDatabase, type SessionDatabase } from "../../src/continuity/sessionDatabase.ts";
@@ -41,6 +41,12 @@ const event = (n: number, more: object = {}) => ({
     ...more,
 });
 const range = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, at) => event(from + at));
+const afterGap = (from: number, to: number): LivePart => ({
+    events: range(from, to),
+    token: `t${from}`,
+    previous: null,
+});
+const live = (from: number, to: number): LivePart => ({ ...afterGap(from, to), previous: `$${from - 1}` });
 const ids = (page: Page | null) => page?.chunk.map((one) => one.event_id);
 
 /** A room of 100 events on a server that returns ten at a time. Token tN is before event N. */
@@ -54,11 +60,11 @@ function serverPage(from: string): Page {
 describe("history", () => {
     it("writes deferred events of many rooms later, or as soon as the room is used", async () => {
         const history = new History(database, () => now++);
-        history.deferLive(ROOM, { events: range(80, 89), limited: true, prev_batch: "t80" });
-        history.deferLive("!other:b", { events: range(0, 3), limited: true, prev_batch: "o0" });
+        history.deferLive(ROOM, afterGap(80, 89));
+        history.deferLive("!other:b", afterGap(0, 3));
         expect(await history.size()).toBe(0);
         // The deferred events are written first, without a gap.
-        await history.addLive(ROOM, { events: range(90, 99), prev_batch: "t90" });
+        await history.addLive(ROOM, live(90, 99));
         await history.addOlder(ROOM, "t80", serverPage("t80"));
         expect(ids(await history.readOlder(ROOM, "t90", 10))).toEqual(
             range(80, 89)
@@ -73,7 +79,7 @@ describe("history", () => {
 
     it("drops deferred events of a room that was left", async () => {
         const history = new History(database, () => now++);
-        history.deferLive(ROOM, { events: range(0, 9) });
+        history.deferLive(ROOM, afterGap(0, 9));
         await history.deleteRoom(ROOM);
         expect(await history.writeNextDeferred()).toBe(false);
         expect(await history.size()).toBe(0);
@@ -81,7 +87,7 @@ describe("history", () => {
 
     it("responds to tokens like the server, page after page", async () => {
         const history = new History(database, () => now++);
-        await history.addLive(ROOM, { events: range(90, 99), limited: true, prev_batch: "t90" });
+        await history.addLive(ROOM, afterGap(90, 99));
         await history.addOlder(ROOM, "t90", serverPage("t90"));
         await history.addOlder(ROOM, "t80", serverPage("t80"));
         const first = await history.readOlder(ROOM, "t90", 10);
@@ -93,10 +99,10 @@ describe("history", () => {
 
     it("continues from a newer token through live events", async () => {
         const history = new History(database, () => now++);
-        await history.addLive(ROOM, { events: range(80, 89), limited: true, prev_batch: "t80" });
+        await history.addLive(ROOM, afterGap(80, 89));
         await history.addOlder(ROOM, "t80", serverPage("t80"));
-        await history.addLive(ROOM, { events: range(90, 95), prev_batch: "t90" });
-        await history.addLive(ROOM, { events: range(96, 99), prev_batch: "t96" });
+        await history.addLive(ROOM, live(90, 95));
+        await history.addLive(ROOM, live(96, 99));
         expect(ids(await history.readOlder(ROOM, "t96", 3))).toEqual(["$95", "$94", "$93", "$92", "$91", "$90"]);
         expect(ids(await history.readOlder(ROOM, "t90", 30))).toEqual(
             range(70, 89)
@@ -107,8 +113,8 @@ describe("history", () => {
 
     it("closes a gap when paging reaches older events", async () => {
         const history = new History(database, () => now++);
-        await history.addLive(ROOM, { events: range(50, 59), limited: true, prev_batch: "t50" });
-        await history.addLive(ROOM, { events: range(75, 79), limited: true, prev_batch: "t75" });
+        await history.addLive(ROOM, afterGap(50, 59));
+        await history.addLive(ROOM, afterGap(75, 79));
         expect(await history.readOlder(ROOM, "t75", 10)).toBeNull();
         await history.addOlder(ROOM, "t75", serverPage("t75"));
         await history.addOlder(ROOM, "t65", serverPage("t65"));
@@ -127,7 +133,7 @@ describe("history", () => {
     it("limits its size, and deletes the least recently used segments", async () => {
         const history = new History(database, () => now++, 6_000);
         for (let n = 0; n < 10; n += 1) {
-            await history.addLive(`!room${n}`, { events: range(0, 9), limited: true, prev_batch: "t0" });
+            await history.addLive(`!room${n}`, afterGap(0, 9));
         }
         expect(await history.size()).toBeLessThanOrEqual(6_000);
         await history.addOlder("!room9", "t0", { chunk: [event(-1)], state: [], start: "t0", end: "t-1" });
@@ -138,8 +144,8 @@ describe("history", () => {
 
     it("reports the beginning of a room only if the server did", async () => {
         const history = new History(database, () => now++);
-        await history.addLive(ROOM, { events: range(15, 19), limited: true, prev_batch: "t15" });
-        await history.addLive(ROOM, { events: range(20, 24), prev_batch: "t20" });
+        await history.addLive(ROOM, afterGap(15, 19));
+        await history.addLive(ROOM, live(20, 24));
         await history.addOlder(ROOM, "t15", serverPage("t15"));
         // Only up to the last token, because later events would be returned twice.
         expect(await history.readOlder(ROOM, "t20", 60)).toMatchObject({ end: "t5" });
@@ -155,9 +161,9 @@ describe("history", () => {
 
     it("does not report a beginning where an older segment was deleted", async () => {
         const history = new History(database, () => now++);
-        await history.addLive(ROOM, { events: range(50, 59), limited: true, prev_batch: "t50" });
-        await history.addLive(ROOM, { events: range(65, 69), limited: true, prev_batch: "t65" });
-        await history.addLive(ROOM, { events: range(70, 74), prev_batch: "t70" });
+        await history.addLive(ROOM, afterGap(50, 59));
+        await history.addLive(ROOM, afterGap(65, 69));
+        await history.addLive(ROOM, live(70, 74));
         await history.addOlder(ROOM, "t65", serverPage("t65"));
         expect(ids(await history.readOlder(ROOM, "t70", 60))).toHaveLength(20);
         await history.shrink((await history.size()) - 1);
@@ -170,12 +176,61 @@ describe("history", () => {
         expect(await history.readOlder(ROOM, "t70", 60)).toMatchObject({ end: "t65" });
     });
 
+    it("does not take events for neighbours after a write that was lost", async () => {
+        const history = new History(database, () => now++);
+        await history.addLive(ROOM, afterGap(10, 19));
+        await history.addLive(ROOM, live(30, 39));
+        await history.addLive(ROOM, live(40, 44));
+
+        expect(await history.readOlder(ROOM, "t40", 60)).toMatchObject({ chunk: range(30, 39).reverse(), end: "t30" });
+        expect(await history.readOlder(ROOM, "t30", 60)).toBeNull();
+    });
+
+    it("marks the history of version 1.1 as unproven, and repairs its hidden gaps with the server's pages", async () => {
+        const stored = [...range(10, 19), ...range(25, 34)];
+        const rows = stored.map((one, place) => ({ room: ROOM, segment: 1, place, id: one.event_id, event: one }));
+        for (const row of rows) await database.put("events", row);
+        await database.put("segments", {
+            room: ROOM,
+            segment: 1,
+            first: 0,
+            last: 19,
+            before: null,
+            bytes: 1,
+            usedAt: 1,
+        });
+        for (const [token, place] of Object.entries({ t10: 0, t25: 10, t30: 15 }))
+            await database.put("tokens", { room: ROOM, token, segment: 1, place });
+        const history = new History(database, () => now++);
+
+        const before = await history.readOlder(ROOM, "t30", 60);
+        expect(before).toMatchObject({ chunk: stored.slice(0, 15).reverse(), [UNPROVEN]: true });
+
+        await history.addOlder(ROOM, "t30", serverPage("t30"));
+        await history.addOlder(ROOM, "t20", serverPage("t20"));
+        const repaired = await history.readOlder(ROOM, "t30", 60);
+        expect(repaired).toEqual({ chunk: range(10, 29).reverse(), state: [], start: "t30", end: "t10" });
+    });
+
+    it("redacts a stored event whose deletion is found in a gap", async () => {
+        const history = new History(database, () => now++);
+        await history.addLive(ROOM, afterGap(0, 3));
+        await history.addLive(ROOM, afterGap(5, 6));
+        const deletion = event(4, { type: "m.room.redaction", content: { redacts: "$1" } });
+        await history.addOlder(ROOM, "t5", { chunk: [deletion, event(3)], state: [], start: "t5", end: "t3" });
+
+        const page = await history.readOlder(ROOM, "t5", 10);
+        expect(page?.chunk.find((one) => one.event_id === "$1")?.content).toEqual({});
+    });
+
     it("redacts stored events", async () => {
         const history = new History(database, () => now++);
-        await history.addLive(ROOM, { events: range(0, 3), limited: true, prev_batch: "t0" });
-        await history.addLive(ROOM, { events: range(4, 5), prev_batch: "t4" });
+        await history.addLive(ROOM, afterGap(0, 3));
+        await history.addLive(ROOM, live(4, 5));
         await history.addLive(ROOM, {
-            events: [{ event_id: "$r", type: "m.room.redaction", redacts: "$2", content: {} } as never],
+            events: [{ event_id: "$r", type: "m.room.redaction", redacts: "$2", content: {} }],
+            token: null,
+            previous: "$5",
         });
         const page = await history.readOlder(ROOM, "t4", 10);
         expect(page?.chunk.find((one) => one.event_id === "$2")?.content).toEqual({});
@@ -185,7 +240,7 @@ describe("history", () => {
 
     it("includes the members of a page", async () => {
         const history = new History(database, () => now++);
-        await history.addLive(ROOM, { events: range(20, 29), limited: true, prev_batch: "t20" });
+        await history.addLive(ROOM, afterGap(20, 29));
         const member = { event_id: "$m", type: "m.room.member", state_key: "@x:b", content: { displayname: "X" } };
         await history.addOlder(ROOM, "t20", { ...serverPage("t20"), state: [member] });
         expect((await history.readOlder(ROOM, "t20", 10))?.state).toEqual([member]);
@@ -237,6 +292,7 @@ describe("without a server", () => {
         const online = client(cluster);
         await online.fetch(`${base}/pushrules/`);
         for (const since of ["s0", "s1", "s2"]) await online.fetch(`${base}/sync?since=${since}&timeout=30000`);
+        await new History(database, () => now).addLive(ROOM, afterGap(90, 92));
         await online.fetch(`${base}/rooms/${encodeURIComponent(ROOM)}/messages?from=t90&dir=b&limit=10`);
         await expect.poll(() => new History(database, () => now).readOlder(ROOM, "t90", 10)).not.toBeNull();
         online.stop();

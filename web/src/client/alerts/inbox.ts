@@ -2,9 +2,9 @@
  * The alerts to this user. A message of the alert service only causes a request: what is shown comes from the API, so
  * that no message of another user can imitate an alert.
  */
-import { RoomEvent, type MatrixClient, type MatrixEvent, type Room } from "matrix-js-sdk";
+import { ClientEvent, RoomEvent, type MatrixClient, type MatrixEvent, type Room } from "matrix-js-sdk";
 import { Store, throttle, WritableStore } from "../../model/store.ts";
-import { markAnsweredRead, subjectOf } from "./answeredMessages.ts";
+import { subjectOf } from "./answeredMessages.ts";
 import { AlertsApi, type InboxEntry, type Schemas } from "./api.ts";
 import { logged } from "../../model/failureLog.ts";
 import { AlertNews } from "./news.ts";
@@ -54,6 +54,8 @@ export class Inbox extends Store<Schemas["Inbox"] | null> {
     constructor(
         private readonly sdk: MatrixClient,
         private readonly stored: StoredValue<StoredInbox>,
+        /** The confirmation of an answer from this device has arrived in this room. */
+        private readonly onConfirmed: (roomId: string) => void,
     ) {
         super(null);
         this.api = new AlertsApi(() => sdk.getAccessToken());
@@ -80,7 +82,7 @@ export class Inbox extends Store<Schemas["Inbox"] | null> {
         this.#refreshSoon();
         const { id, notice } = subjectOf(event);
         if (room && notice === "confirmation" && this.#answered.delete(id))
-            markAnsweredRead(room).catch(logged("inbox"));
+            this.sdk.once(ClientEvent.Sync, () => this.onConfirmed(room.roomId));
     };
 
     /** For times in which the alert service cannot send messages. */

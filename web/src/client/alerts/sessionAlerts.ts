@@ -4,6 +4,7 @@ import { personalStorageOf, storageOf } from "../deviceStorage.ts";
 import { serverNow } from "../serverTime.ts";
 import { StoredValue } from "../storedValue.ts";
 import { ActionQueue, type ActionTransport } from "./actionQueue.ts";
+import { lastAnswered } from "./answeredMessages.ts";
 import { Inbox } from "./inbox.ts";
 import { OpenIncidents } from "./openIncidents.ts";
 import { sendAction } from "./sendAction.ts";
@@ -27,7 +28,11 @@ export function alertsOf(client: AlphornClient): SessionAlerts {
 
 function create(client: AlphornClient): SessionAlerts {
     const personal = personalStorageOf(client.session);
-    const inbox = new Inbox(client.sdk, new StoredValue(personal, "inbox"));
+    const inbox = new Inbox(client.sdk, new StoredValue(personal, "inbox"), (roomId) => {
+        const history = client.histories.of(roomId);
+        const eventId = history && lastAnswered(history);
+        if (history && eventId) client.reading.markUpTo(history, eventId);
+    });
     const incidents = new OpenIncidents(inbox.api, new StoredValue(personal, "incidents"));
 
     // Like messages, actions also survive a reload on a shared computer.

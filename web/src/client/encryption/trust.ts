@@ -1,5 +1,5 @@
 /** How certain the identity of a user or of the sender of a message is. */
-import type { MatrixClient } from "matrix-js-sdk";
+import type { MatrixClient, MatrixEvent } from "matrix-js-sdk";
 import { CryptoEvent, EventShieldColour, EventShieldReason } from "matrix-js-sdk/lib/crypto-api/index.js";
 import { isGuest, isHook } from "../../model/names.ts";
 import { throttle, WritableStore, Store, type Readable } from "../../model/store.ts";
@@ -69,7 +69,10 @@ export class Trust {
     /** The authors of these messages. */
     readonly #authors = new Set<string>();
 
-    constructor(private readonly client: MatrixClient) {}
+    constructor(
+        private readonly client: MatrixClient,
+        private readonly findEvent: (roomId: string, eventId: string) => MatrixEvent | undefined,
+    ) {}
 
     start(): void {
         const again = (userId: string): void => {
@@ -157,7 +160,7 @@ export class Trust {
     async #loadShield(key: string, cell: WritableStore<Shield | null>): Promise<void> {
         const [roomId, eventId] = key.split(" ") as [string, string];
         const room = this.client.getRoom(roomId);
-        const event = room?.findEventById(eventId);
+        const event = this.findEvent(roomId, eventId);
         if (!room || !event?.isEncrypted()) return;
 
         const author = event.getSender()!;

@@ -1,5 +1,5 @@
 /** Converts events of the SDK to timeline items. Every field is validated, because other users control it. */
-import { Direction, type MatrixClient, type MatrixEvent, type Room, type RoomMember } from "matrix-js-sdk";
+import type { MatrixClient, MatrixEvent, Room, RoomMember } from "matrix-js-sdk";
 import { CALL_NOTIFICATION } from "../../model/callDuration.ts";
 import { HISTORY_SHARED, recipientOf } from "../../model/keyRepair.ts";
 import { parseLinkPreviews, type LinkPreview } from "../../model/linkPreview.ts";
@@ -135,7 +135,7 @@ function messageOf(
         bypassesEncryption: bypassesEncryption(room, event),
         replyTo: event.isRedacted() || (threaded !== null && wire?.is_falling_back === true) ? null : answered,
         threadRoot: threaded,
-        thread: threadSummary(room, event, eventId),
+        thread: bundledThread(room, event),
         reactions: [],
         mentions: named,
         mentionsMe: named.includes(me) || mentions?.room === true,
@@ -159,21 +159,8 @@ export function lateArrivalOf(event: MatrixEvent): number | undefined {
     return at && at < 8e15 ? at : undefined;
 }
 
-function threadSummary(room: Room, event: MatrixEvent, eventId: string): ThreadSummary | null {
-    if (event.isRedacted()) return null;
-    const thread = room.getThread(eventId);
-    // The SDK's count is only updated by requests: more replies may be loaded.
-    const replies =
-        thread?.events.filter(
-            (one) => one.getId() !== eventId && !one.isRedacted() && one.getRelation()?.rel_type === "m.thread",
-        ) ?? [];
-    const whole =
-        thread?.initialEventsFetched === true && thread.liveTimeline.getPaginationToken(Direction.Backward) === null;
-    const known = whole ? replies.length : Math.max(thread?.length ?? 0, replies.length);
-    if (thread && known > 0) {
-        const last = replies.at(-1) ?? thread.replyToEvent;
-        return { count: known, lastAt: last ? timeOf(last) : timeOf(event), people: threadPeople(room, replies) };
-    }
+/** The thread as it was when the server sent its first message. */
+function bundledThread(room: Room, event: MatrixEvent): ThreadSummary | null {
     const bundled = record(record(event.getUnsigned()?.["m.relations"])?.["m.thread"]);
     const count = number(bundled?.count);
     if (!count) return null;
@@ -184,15 +171,6 @@ function threadSummary(room: Room, event: MatrixEvent, eventId: string): ThreadS
         lastAt: number(latest?.origin_server_ts) ?? timeOf(event),
         people: sender ? [personOf(room, sender)] : [],
     };
-}
-
-function threadPeople(room: Room, events: readonly MatrixEvent[]): Person[] {
-    const ids = new Set<string>();
-    for (const event of events.slice(-30)) if (event.getSender()) ids.add(event.getSender()!);
-    return [...ids]
-        .filter((id) => !room.client.isUserIgnored(id))
-        .slice(-3)
-        .map((id) => personOf(room, id));
 }
 
 function contentOf(room: Room, event: MatrixEvent, type: string): MessageContent | null {

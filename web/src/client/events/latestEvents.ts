@@ -10,12 +10,12 @@ export const isReaction = (event: MatrixEvent): boolean => event.getType() === "
 export const isMinor = (event: MatrixEvent): boolean => isReaction(event) || event.getType() === HISTORY_SHARED;
 
 /** The last `count` events, newest first. Minor ones are included but not counted, or a crowd would bury each message. */
-export function* latestEvents(events: readonly MatrixEvent[], count: number): Generator<MatrixEvent> {
+export function* latestEvents<E extends { event: MatrixEvent }>(events: readonly E[], count: number): Generator<E> {
     const first = Math.max(0, events.length - SEARCHED_MAX);
 
     for (let index = events.length - 1, left = count; index >= first && left > 0; index--) {
-        const event = events[index]!;
-        if (!isMinor(event)) left--;
-        yield event;
+        const held = events[index]!;
+        if (!isMinor(held.event)) left--;
+        yield held;
     }
 }

@@ -10,6 +10,7 @@ import type { CriticalMessage } from "../../model/roomSummary.ts";
 import type { Priority } from "../../model/timeline.ts";
 import { serverNow } from "../serverTime.ts";
 import { latestEvents } from "./latestEvents.ts";
+import type { ReactionIndex } from "./reactionIndex.ts";
 import { shownName } from "../people/namesakes.ts";
 
 export function priorityOf(room: Room, event: MatrixEvent): Priority | null {
@@ -26,25 +27,32 @@ export function hasPriorityMark(event: MatrixEvent): boolean {
     return urgencyOf(event.getContent()) !== null;
 }
 
-const SEARCHED_EVENTS_MAX = 200;
+const SEARCHED_EVENTS_MAX = 1_000;
 /** Older ones no longer appear above every page. */
 const CRITICAL_MAX_AGE_MS = 24 * 3600 * 1000;
 const TEXT_MAX = 300;
 const LINES_MAX = 4;
 
-/** The newest critical message of others that this user has not confirmed. */
-export function unconfirmedCritical(room: Room, me: string): CriticalMessage | null {
-    const events = room.getLiveTimeline().getEvents();
+/** The newest critical message of others that this user has not confirmed. `reactions` adds those that `events` omit. */
+export function unconfirmedCritical(
+    room: Room,
+    events: readonly { event: MatrixEvent }[],
+    reactions?: ReactionIndex,
+): CriticalMessage | null {
+    const me = room.myUserId;
     const confirmed = new Set<unknown>();
-    for (const event of latestEvents(events, SEARCHED_EVENTS_MAX)) {
+    for (const { event } of latestEvents(events, SEARCHED_EVENTS_MAX)) {
         if (serverNow() - event.getTs() > CRITICAL_MAX_AGE_MS) return null;
         const relation = event.getRelation() as { event_id?: unknown; key?: unknown } | null;
         const own = event.getSender() === me;
-        if (own && event.getType() === "m.reaction" && relation?.key === ACKNOWLEDGEMENT)
-            confirmed.add(relation.event_id);
+        // A relation is readable without the key.
+        if (own && relation?.key === ACKNOWLEDGEMENT) confirmed.add(relation.event_id);
         const id = event.getId();
         if (own || !id || confirmed.has(id) || !hasPriorityMark(event) || priorityOf(room, event) !== "critical")
             continue;
+        if (reactions?.reactionsOf(id, me, new Set(), []).some(({ key, mine }) => key === ACKNOWLEDGEMENT && mine))
+            continue;
+
         const sender = event.getSender() ?? "";
         const body: unknown = event.getContent().body;
         return {

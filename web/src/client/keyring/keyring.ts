@@ -22,7 +22,6 @@ import { DEFAULT_KEY, SecretStorage } from "./secretStorage.ts";
 import { cryptoOf } from "../sdk/internals.ts";
 import { withholdFromUnsignedDevices } from "../sdk/unsignedDevices.ts";
 import { Unlocking } from "./unlocking.ts";
-import { countUnreadMessagesOnce } from "./unreadCounts.ts";
 import { logged, logFailure } from "../../model/failureLog.ts";
 import { Announcements } from "./repair/announcements.ts";
 
@@ -90,7 +89,6 @@ export class Keyring implements KeyringHooks {
                 cryptoOf(this.client).checkKeyBackupAndEnable().catch(logged("keyring"));
             if (event.getType() === `${KEYRING}.consents`) this.requests.reconsider();
         });
-        countUnreadMessagesOnce(this.client);
         withholdFromUnsignedDevices(this.client);
         this.#followSecurity();
         this.#followPasskeys();

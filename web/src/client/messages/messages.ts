@@ -1,5 +1,5 @@
 /** Actions on messages: react, edit, delete, pin, forward. Everything is sent through the outbox. */
-import { ClientEvent, RelationType, type MatrixClient, type MatrixEvent, type Room } from "matrix-js-sdk";
+import { ClientEvent, type MatrixClient, type MatrixEvent, type Room } from "matrix-js-sdk";
 import {
     type ComposedPreview,
     editContent,
@@ -25,15 +25,11 @@ import { type AttachedFile, COPIED_FILES } from "../../continuity/outbox/item.ts
 import type { SessionOutbox } from "./outbox.ts";
 import { roomLifetime } from "../events/messageLifetime.ts";
 import type { Keyring } from "../keyring/keyring.ts";
-import { readerships, sendReceipts } from "../timeline/readReceipts.ts";
-import type { Timeline } from "../timeline/timeline.ts";
+import { readerships } from "../timeline/readReceipts.ts";
 import { logged } from "../../model/failureLog.ts";
 import { MemberNames } from "../rooms/memberNames.ts";
-import { ReadMarks } from "../timeline/readMarks.ts";
+import type { Histories } from "../history/histories.ts";
 import { foldCase, spellingsOf, startPatternOf } from "../../model/folding.ts";
-
-/** Only other clients use the marker `m.fully_read`, so it need not follow each message. */
-const FULLY_READ_DELAY_MS = 60_000;
 
 export interface MessageDraft {
     text: string;
@@ -60,15 +56,14 @@ export class Messages {
     readonly ignoreListVersion = new WritableStore(0);
     readonly #fetchedMessages = new Map<string, Promise<MessageItem | null>>();
     readonly memberNames = new MemberNames();
-    readonly #readMarks = new ReadMarks(() => this.client.clientRunning);
 
     constructor(
         private readonly client: MatrixClient,
         private readonly outbox: SessionOutbox,
         private readonly files: MessageFiles,
         private readonly keyring: Keyring,
+        private readonly histories: Histories,
     ) {
-        globalThis.document?.addEventListener("visibilitychange", () => this.#readMarks.flush());
         client.on(ClientEvent.AccountData, (event) => {
             if (event.getType() !== "m.ignored_user_list") return;
             this.#fetchedMessages.clear();
@@ -246,11 +241,11 @@ export class Messages {
     }
 
     /** A message by its id, loaded from the server if necessary. */
-    message(roomId: string, eventId: string, timeline?: Timeline): Promise<MessageItem | null> {
+    message(roomId: string, eventId: string): Promise<MessageItem | null> {
         const key = `${roomId} ${eventId}`;
         const room = this.client.getRoom(roomId);
         if (!room) return Promise.resolve(null);
-        const here = timeline?.find(eventId) ?? room.findEventById(eventId);
+        const here = this.#find(roomId, eventId);
         if (here) return this.#decryptedItem(room, here);
         let asked = this.#fetchedMessages.get(key);
         if (!asked) {
@@ -269,12 +264,14 @@ export class Messages {
     }
 
     readBy(roomId: string, eventId: string): Person[] {
-        const room = this.client.getRoom(roomId);
-        if (!room) return [];
-        const events = room.getLiveTimeline().getEvents();
-        const [found] = readerships(room, events, this.keyring.requests, (event) => event.getId() === eventId).values();
-        const ids = found?.readers ?? [];
-        return ids.map((id) => personOf(room, id)).sort((a, b) => a.name.localeCompare(b.name));
+        const history = this.histories.of(roomId);
+        const held = history?.held.find(eventId);
+        if (!history || !held) return [];
+
+        const { events } = (held.root ? history.threadOf(held.root) : history.timeline).shown;
+        const found = readerships(history, held.scope, events, this.keyring.requests, (one) => one === held);
+        const ids = found.get(eventId)?.readers ?? [];
+        return ids.map((id) => personOf(history.room, id)).sort((a, b) => a.name.localeCompare(b.name));
     }
 
     /** The users who reacted, this user first. */
@@ -312,41 +309,16 @@ export class Messages {
         return room ? personOf(room, userId).name : localpart(userId);
     }
 
-    /** Marks everything in a room or thread as read. */
-    async markRead(roomId: string, threadId: string | null = null): Promise<void> {
-        const room = this.client.getRoom(roomId);
-        const source = threadId ? room?.getThread(threadId) : room;
-        // The first message of a thread is part of the room's timeline.
-        const isHere = (event: MatrixEvent): boolean =>
-            (threadId === null) === (!event.threadRootId || event.threadRootId === event.getId());
-        const events = source?.timeline.filter((event) => !event.status && isHere(event)) ?? [];
-        const newest = events.at(-1)?.getId();
-        if (!room || !source || !newest) return;
-        const isUnreadable = (event: MatrixEvent): boolean => this.keyring.missing.holdsReceipt(event);
-        await sendReceipts(this.client, this.#readMarks, source, events, isUnreadable).catch(logged("messages"));
-
-        if (threadId || room.getAccountData("m.fully_read")?.getContent().event_id === newest) return;
-        const send = (): Promise<unknown> => this.client.setRoomReadMarkers(roomId, newest);
-        this.#readMarks.set(roomId, { eventId: newest, send }, FULLY_READ_DELAY_MS);
-    }
-
     get #me(): string {
         return this.client.getSafeUserId();
     }
 
     #find(roomId: string, eventId: string | null): MatrixEvent | undefined {
-        return eventId
-            ? (this.findInTimelines(roomId, eventId) ?? this.client.getRoom(roomId)?.findEventById(eventId))
-            : undefined;
+        return eventId ? this.histories.find(roomId, eventId) : undefined;
     }
 
-    /** Set by the client: searches the open timelines. */
-    findInTimelines: (roomId: string, eventId: string) => MatrixEvent | undefined = () => undefined;
-
     #threadPosition(roomId: string, root: string): ThreadPosition {
-        const thread = this.client.getRoom(roomId)?.getThread(root);
-        const last = thread?.events.findLast((event) => !event.status && event.isRelation(RelationType.Thread));
-        return { root, last: last?.getId() ?? root };
+        return { root, last: this.histories.of(roomId)?.held.repliesTo(root).at(-1)?.id ?? root };
     }
 
     async #decryptedItem(room: Room, event: MatrixEvent): Promise<MessageItem | null> {

@@ -52,11 +52,13 @@ async function isLost(sdk: MatrixClient, [roomId, eventId]: Message): Promise<bo
 
 /** A restore loses the newest messages, so the search ends at the first older one that the server has. */
 async function lostIn(sdk: MatrixClient, room: Room, syncedAt: number): Promise<Message[]> {
-    const timelines = [room.getLiveTimeline(), ...room.getThreads().map((thread) => thread.liveTimeline)];
-    const own = [...new Set(timelines.flatMap((timeline) => timeline.getEvents()))].filter(
-        (event) =>
-            event.getSender() === room.myUserId && !event.isState() && !event.isRedacted() && event.status === null,
-    );
+    const own = room
+        .getLiveTimeline()
+        .getEvents()
+        .filter(
+            (event) =>
+                event.getSender() === room.myUserId && !event.isState() && !event.isRedacted() && event.status === null,
+        );
     const lost: Message[] = [];
     for (const event of own.sort((one, other) => other.getTs() - one.getTs()).slice(0, LOST_MAX)) {
         const message: Message = [room.roomId, event.getId() ?? ""];

@@ -1,10 +1,13 @@
 /** New messages, evaluated by the push rules of the account. */
-import { RoomEvent, type MatrixClient, type MatrixEvent, type Room } from "matrix-js-sdk";
+import type { MatrixClient, MatrixEvent } from "matrix-js-sdk";
 import { cleanName, localpart } from "../../model/names.ts";
 import type { IncomingMessage } from "../../model/notifications.ts";
 import { notificationLevel } from "./notificationLevel.ts";
 import { serverNow } from "../serverTime.ts";
-import { lateArrivalOf } from "../events/eventToItem.ts";
+import type { HeldEvent } from "../history/heldEvent.ts";
+import type { Histories } from "../history/histories.ts";
+import type { RoomHistory } from "../history/roomHistory.ts";
+import { ReadPositions } from "../../model/history/unread.ts";
 import { previewOf } from "../events/preview.ts";
 import { hasPriorityMark, priorityOf } from "../events/priority.ts";
 import { logged } from "../../model/failureLog.ts";
@@ -30,13 +33,21 @@ export class IncomingMessages {
 
     constructor(
         private readonly client: MatrixClient,
+        private readonly histories: Histories,
         private readonly isDirect: (roomId: string) => boolean,
     ) {}
 
     start(): void {
-        this.client.on(RoomEvent.Timeline, (event, room, toStart, removed, data) => {
-            if (!room || toStart || removed || !data.liveEvent) return;
-            void this.#handleEvent(event, room);
+        this.histories.onArrival((history, events, source) => {
+            const recent = events.filter((held) => !held.isOwn && serverNow() - held.arrivedAt <= RECENT_MS);
+            if (recent.length === 0) return;
+
+            // What the person has read on another device is no news.
+            const all = history.news.live.events;
+            const read = new ReadPositions(all, history.receipts.own);
+            for (const held of recent)
+                if (all.lastIndexOf(held) > read.of(held.scope))
+                    void this.#handleEvent(held, history, source === "gap");
         });
     }
 
@@ -46,18 +57,12 @@ export class IncomingMessages {
         return () => void this.#listeners.delete(listener);
     }
 
-    async #handleEvent(event: MatrixEvent, room: Room): Promise<void> {
+    /** Of the messages that were found in a gap, only mentions and those with priority notify. */
+    async #handleEvent(held: HeldEvent, { room }: RoomHistory, wasInGap: boolean): Promise<void> {
         const me = this.client.getSafeUserId();
-        const eventId = event.getId();
+        const { event, id: eventId } = held;
         const sender = event.getSender();
-        if (
-            !eventId ||
-            !sender ||
-            sender === me ||
-            this.#seenIds.has(eventId) ||
-            serverNow() - (lateArrivalOf(event) ?? event.getTs()) > RECENT_MS
-        )
-            return;
+        if (!sender || this.#seenIds.has(eventId)) return;
         this.#seenIds.add(eventId);
         if (this.#seenIds.size > SEEN_IDS_MAX) this.#seenIds.delete(this.#seenIds.values().next().value!);
         await this.client.decryptEventIfNeeded(event).catch(logged("incomingMessages"));
@@ -72,6 +77,7 @@ export class IncomingMessages {
             roomName: cleanName(room.name, localpart(room.roomId)),
             eventId,
             sender: { id: sender, name: shownName(room, sender) },
+            threadId: held.root,
             direct: this.isDirect(room.roomId),
             preview,
             alert: sender === `@_alerts:${this.client.getDomain()}` ? alertOf(event) : undefined,
@@ -81,6 +87,7 @@ export class IncomingMessages {
             // Muted rooms stay silent, even for priority messages.
             priority: priorityOf(room, event) !== null && (notify || hasPriorityMark(event)) && !isMuted,
         };
+        if (wasInGap && !one.highlight && !one.priority) return;
         for (const listener of this.#listeners) listener(one);
     }
 }

@@ -2,7 +2,6 @@
 import {
     ClientEvent,
     EventType,
-    MatrixEventEvent,
     NotificationCountType,
     RoomEvent,
     RoomMemberEvent,
@@ -23,12 +22,16 @@ import { priorityOf, unconfirmedCritical } from "../events/priority.ts";
 import { previewOf } from "../events/preview.ts";
 import { lateArrivalOf } from "../events/eventToItem.ts";
 import { RESIDENCY, residencyLabels } from "../../model/sites.ts";
-import { isReaction, latestEvents } from "../events/latestEvents.ts";
+import { latestEvents } from "../events/latestEvents.ts";
+import type { Histories } from "../history/histories.ts";
+import type { Unread } from "../history/unread.ts";
 import { isLargeRoom } from "../sdk/largeRooms.ts";
 import { shownName } from "../people/namesakes.ts";
 
 const EVENTS_MAX = 40;
 const CROWD_DELAY_MS = 2_000;
+/** The highest first. */
+const PRIORITIES: readonly Priority[] = ["critical", "urgent", "everybody"];
 
 export class RoomList extends Store<readonly RoomSummary[]> {
     readonly #summaries = new Map<string, RoomSummary>();
@@ -48,13 +51,17 @@ export class RoomList extends Store<readonly RoomSummary[]> {
         this.#crowded.clear();
     }, CROWD_DELAY_MS);
 
-    constructor(private readonly client: MatrixClient) {
+    constructor(
+        private readonly client: MatrixClient,
+        private readonly histories: Histories | null,
+        private readonly unread: Unread | null,
+    ) {
         super([]);
     }
 
-    /** The rooms that a client has now. */
+    /** The rooms that a client has now, with the server's counts. */
     static summariesOf(client: MatrixClient): readonly RoomSummary[] {
-        const list = new RoomList(client);
+        const list = new RoomList(client, null, null);
         list.#update();
         return list.getSnapshot();
     }
@@ -62,23 +69,15 @@ export class RoomList extends Store<readonly RoomSummary[]> {
     start(): void {
         const touch = (room: Room | undefined): void => room && this.#markDirty(room.roomId);
         const client = this.client;
-        const me = client.getSafeUserId();
         client.on(ClientEvent.Room, touch);
         client.on(ClientEvent.DeleteRoom, (id) => this.#markDirty(id));
-        client.on(RoomEvent.Timeline, (event, room) =>
-            isReaction(event) && event.getSender() !== me ? this.#onCrowd(room?.roomId) : touch(room),
-        );
-        client.on(RoomEvent.Receipt, (event, room) =>
-            hasReceiptOf(event, me) ? touch(room) : this.#onCrowd(room.roomId),
-        );
+        this.histories?.onChange((id, change) => (change === "crowd" ? this.#onCrowd(id) : this.#markDirty(id)));
         client.on(RoomEvent.Name, touch);
         client.on(RoomEvent.MyMembership, touch);
         client.on(RoomEvent.Tags, (_event, room) => touch(room));
         client.on(RoomEvent.AccountData, (_event, room) => touch(room));
-        client.on(RoomEvent.Redaction, (_event, room) => touch(room));
         client.on(RoomStateEvent.Events, (event) => event.getRoomId() && this.#markDirty(event.getRoomId()!));
         client.on(RoomMemberEvent.Typing, (_event, member) => this.#onCrowd(member.roomId));
-        client.on(MatrixEventEvent.Decrypted, (event) => event.getRoomId() && this.#markDirty(event.getRoomId()!));
         client.on(ClientEvent.AccountData, (event) => {
             if (["m.direct", "m.push_rules", "m.ignored_user_list"].includes(event.getType())) this.#markAllDirty();
         });
@@ -188,7 +187,8 @@ export class RoomList extends Store<readonly RoomSummary[]> {
         const inviterId = invite?.getSender();
         if (inviterId && this.client.isUserIgnored(inviterId)) return null;
         const person = this.#directUsers.get(room.roomId) ?? room.getDMInviter() ?? null;
-        const last = this.#lastPreview(room);
+        const events = this.#eventsOf(room);
+        const last = this.#lastPreview(room, events);
         const other = person ? room.getMember(person) : null;
         const residency = residencyLabels(room.currentState.getStateEvents(RESIDENCY, "")?.getContent());
         const level = notificationLevel(this.client, room.roomId);
@@ -211,14 +211,12 @@ export class RoomList extends Store<readonly RoomSummary[]> {
             encrypted: room.hasEncryptionStateEvent(),
             knocks: room.canInvite(me) ? room.getMembersWithMembership("knock").length : 0,
             members: room.getJoinedMemberCount(),
-            unread: room.getUnreadNotificationCount(NotificationCountType.Total),
-            mentions: room.getUnreadNotificationCount(NotificationCountType.Highlight),
+            ...this.#unreadOf(room, level === "none"),
             markedUnread: room.getAccountData("m.marked_unread")?.getContent().unread === true,
             muted: level === "none" || level === "mentions",
             favourite: "m.favourite" in room.tags,
             lowPriority: "m.lowpriority" in room.tags,
-            priority: this.#unreadPriority(room, me),
-            critical: unconfirmedCritical(room, me),
+            critical: unconfirmedCritical(room, events, this.histories?.of(room.roomId)?.held.reactions),
             lastAt: last ? arrivalOf(last.event) : (invite?.getTs() ?? room.getLastActiveTimestamp()),
             preview: this.#stablePreview(room.roomId, last),
             typing: room
@@ -241,22 +239,43 @@ export class RoomList extends Store<readonly RoomSummary[]> {
         return before?.preview && before.lastAt === arrivalOf(last.event) ? before.preview : last.preview;
     }
 
-    /** The priority of an unread message. */
-    #unreadPriority(room: Room, me: string): Priority | null {
-        if (room.getUnreadNotificationCount(NotificationCountType.Total) === 0) return null;
-        const events = room.getLiveTimeline().getEvents();
-        const read = room.getEventReadUpTo(me);
-        for (const event of latestEvents(events, EVENTS_MAX)) {
-            if (event.getId() === read || event.getSender() === me) return null;
-            const priority = priorityOf(room, event);
-            if (priority) return priority;
-        }
-        return null;
+    /** A gap has no effect on the latest message, and a critical one before it still needs its confirmation. */
+    #eventsOf(room: Room): readonly { event: MatrixEvent }[] {
+        const stretches = this.histories?.of(room.roomId)?.news.all;
+
+        return stretches?.flatMap(({ events }) => events) ?? room.timeline.map((event) => ({ event }));
     }
 
-    #lastPreview(room: Room): { event: MatrixEvent; preview: Preview } | null {
-        const events = room.getLiveTimeline().getEvents();
-        for (const event of latestEvents(events, EVENTS_MAX)) {
+    /** `isSilent`: not even messages with priority stand out. */
+    #unreadOf(room: Room, isSilent: boolean): Pick<RoomSummary, "unread" | "mentions" | "priority" | "isLowerBound"> {
+        const history = this.histories?.of(room.roomId);
+        if (!history || !this.unread) {
+            const unread = room.getUnreadNotificationCount(NotificationCountType.Total);
+
+            return {
+                unread,
+                mentions: room.getUnreadNotificationCount(NotificationCountType.Highlight),
+                priority: null,
+            };
+        }
+
+        const { unread, total, mentions, open } = this.unread.of(history);
+        const marked = isSilent ? [] : unread.filter(({ kind }) => kind === "message");
+        const priorities = new Set(marked.map(({ event }) => priorityOf(room, event)));
+
+        return {
+            unread: total,
+            mentions: Math.max(mentions.length, open.size > 0 ? history.serverCounts.mentions : 0),
+            priority: PRIORITIES.find((priority) => priorities.has(priority)) ?? null,
+            isLowerBound: open.size > 0 || undefined,
+        };
+    }
+
+    #lastPreview(
+        room: Room,
+        events: readonly { event: MatrixEvent }[],
+    ): { event: MatrixEvent; preview: Preview } | null {
+        for (const { event } of latestEvents(events, EVENTS_MAX)) {
             if (event.isEncrypted() && event.getClearContent() === null && !event.isDecryptionFailure()) {
                 void this.client.decryptEventIfNeeded(event);
             }
@@ -271,11 +290,6 @@ export class RoomList extends Store<readonly RoomSummary[]> {
 /** A message that arrives after a cut moves its room to the top, like any new one. */
 function arrivalOf(event: MatrixEvent): number {
     return lateArrivalOf(event) ?? event.getTs();
-}
-
-function hasReceiptOf(receipts: MatrixEvent, userId: string): boolean {
-    const byEvent = Object.values(receipts.getContent<Record<string, Record<string, object>>>());
-    return byEvent.some((byType) => Object.values(byType).some((byUser) => Object.hasOwn(byUser, userId)));
 }
 
 /** Nobody else can hide a room from this user with the mark. */

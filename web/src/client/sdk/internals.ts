@@ -3,7 +3,7 @@ import type { OlmMachine, UserId } from "@matrix-org/matrix-sdk-crypto-wasm";
 import type { Filter, MatrixClient, MatrixEvent, Room, RoomMember } from "matrix-js-sdk";
 import type { CryptoApi } from "matrix-js-sdk/lib/crypto-api/index.js";
 import { logger } from "matrix-js-sdk/lib/logger.js";
-import { SyncApi } from "matrix-js-sdk/lib/sync.js";
+import { SyncApi, type ISyncStateData } from "matrix-js-sdk/lib/sync.js";
 import type { JoinedRoom } from "../../model/syncChunks.ts";
 import { Failure } from "../failures.ts";
 
@@ -62,7 +62,7 @@ interface SyncInternals {
     opts: { filter?: Filter };
     getSyncParams(this: SyncInternals, options: unknown, since: string | null): { timeout: number; filter?: string };
     syncOpts: { cryptoCallbacks?: object };
-    processSyncResponse(this: SyncInternals, about: unknown, answer: SyncResponse): Promise<void>;
+    processSyncResponse(this: SyncInternals, about: Partial<ISyncStateData>, answer: SyncResponse): Promise<void>;
 }
 
 export const syncPrototype = SyncApi.prototype as unknown as SyncInternals;

@@ -7,6 +7,7 @@ import type { MatrixClient, MatrixEvent, Room } from "matrix-js-sdk";
 import { deferredEncryptionOf, type DeferredRoomEncryption } from "./deferredRoomEncryption.ts";
 import { nextChunkSize, byLastActivity, takeChunk } from "../../model/syncChunks.ts";
 import { syncPrototype } from "./internals.ts";
+import "./syncParts.ts";
 
 /** Responses with fewer rooms are not split. */
 const UNCHUNKED_ROOMS_MAX = 40;
@@ -73,7 +74,7 @@ export function prioritiseRoom(client: MatrixClient, roomId: string): void {
 }
 
 /** Lets the browser render and handle input. Unlike timers, this is not throttled in hidden pages. */
-function yieldToBrowser(): Promise<void> {
+export function yieldToBrowser(): Promise<void> {
     return new Promise((resolve) => {
         const { port1, port2 } = new MessageChannel();
         port1.onmessage = () => {

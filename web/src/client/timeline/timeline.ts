@@ -1,44 +1,61 @@
 /** The timeline of a room or thread: events of the server, followed by unsent ones. */
-import type { MatrixClient, MatrixEvent, Room } from "matrix-js-sdk";
-import { callDurations } from "../../model/callDuration.ts";
-import { urgencyOf } from "../../model/compose.ts";
-import { mentionedIds } from "../../model/mentions.ts";
-import { throttle, type Readable, Store } from "../../model/store.ts";
-import { reuseIfEqual, type MessageItem, type TimelineItem } from "../../model/timeline.ts";
-import { contentOfType, eventToItem, messageContent, personOf } from "../events/eventToItem.ts";
-import { subscribeToRoom } from "./roomEvents.ts";
-import { roomLifetime, serverLifetimes } from "../events/messageLifetime.ts";
-import { serverNow } from "../serverTime.ts";
-import type { PendingEvent, SessionOutbox } from "../messages/outbox.ts";
-import { pendingChangesIn, relationOf, type PendingChanges } from "./pendingChanges.ts";
-import { readerships, type MissingKeyReports, type Readership } from "./readReceipts.ts";
-import { ReactionIndex } from "../events/reactionIndex.ts";
-import { type TimelineSource, RoomWindow, ThreadWindow } from "./timelineWindow.ts";
+import type { MatrixClient, Room } from "matrix-js-sdk";
 import { logged, logFailure } from "../../model/failureLog.ts";
+import { MAIN } from "../../model/history/unread.ts";
+import { Store, throttle } from "../../model/store.ts";
+import type { TimelineItem } from "../../model/timeline.ts";
+import { isRefusal } from "../failures.ts";
+import type { HeldEvent } from "../history/heldEvent.ts";
+import type { Histories } from "../history/histories.ts";
+import type { Towards } from "../history/pages.ts";
+import type { Reading } from "../history/reading.ts";
 import { isLargeRoom } from "../sdk/largeRooms.ts";
-import { isMinor } from "../events/latestEvents.ts";
+import { personOf } from "../events/eventToItem.ts";
+import { roomLifetime, serverLifetimes } from "../events/messageLifetime.ts";
+import { ReadingPlace } from "./readingPlace.ts";
+import { subscribeToRoom } from "./roomEvents.ts";
+import { ScrollPosition, type ScrollTarget } from "./scrollPosition.ts";
+import { TimelineItems, type ItemParts } from "./timelineItems.ts";
+import { TimelineWindow } from "./timelineWindow.ts";
+
+/** Where a message is. */
+export interface MessagePlace {
+    eventId: string;
+    /** The first message of its thread; null in the main timeline. */
+    root: string | null;
+}
 
 export interface TimelineView {
     items: readonly TimelineItem[];
     hasOlder: boolean;
     /** Unlike `!hasOlder`, this is false while nothing is loaded. */
     hasBeginning?: boolean;
-    hasFailed?: boolean;
-    /** The list ends before the newest message, because the user jumped to an older one. */
+    /** The end at which the last request has failed. */
+    failed?: Towards | null;
+    /** The list ends before the newest message: the user has jumped to an older one, or a gap follows. */
     hasNewer: boolean;
     loading: boolean;
-    /** The last event before the "new" line. Null: nothing arrived while the user was away. */
-    readUpTo: string | null;
+    /** The place at which the timeline opens is not known yet. */
+    isOpening: boolean;
+    /** There may be unread messages before those that are shown. */
+    isSeeking: boolean;
+    /** Some of the history comes from this device, and may lack messages. */
+    isUnproven: boolean;
+    /** The event below the "new" line. Null: nothing arrived while the user was away. */
+    firstNew: string | null;
+    /** The unread messages of this timeline. `isSkipped`: a jump has passed some, which stay unread. */
+    unread: { count: number; isLowerBound: boolean; isSkipped: boolean };
+    /** The unread mentions, oldest first. A room has those of its threads too. */
+    mentions: readonly MessagePlace[];
+    /** The threads of a room that have unread replies. */
+    threads: readonly { root: string; count: number }[];
     typing: readonly string[];
     /** The room is known, and this user is a member. */
     isJoined: boolean;
     maySend: boolean;
     /** How long messages are visible, in milliseconds; null if there is no limit. */
     lifetime: number | null;
-    /** The message to scroll to. `turn` increases with each request. */
-    scrollTarget: { eventId: string; turn: number } | null;
-    /** Increases with each request to scroll to the end. */
-    scrollToEndRequest: number;
+    scrollTarget: ScrollTarget | null;
 }
 
 const EMPTY: TimelineView = {
@@ -46,93 +63,107 @@ const EMPTY: TimelineView = {
     hasOlder: false,
     hasNewer: false,
     loading: false,
-    readUpTo: null,
+    isOpening: true,
+    isSeeking: false,
+    isUnproven: false,
+    firstNew: null,
+    unread: { count: 0, isLowerBound: false, isSkipped: false },
+    mentions: [],
+    threads: [],
     typing: [],
     isJoined: false,
     maySend: false,
     lifetime: null,
     scrollTarget: null,
-    scrollToEndRequest: 0,
 };
 
 const RETRY_MS = 5000;
+/** A page has reached further than the syncs, which will follow soon. */
+const SYNC_WAIT_MS = 500;
 /** Messages of an encrypted room are decrypted one by one: updates are limited to this interval. */
 const UPDATE_INTERVAL_MS = 40;
 const CROWD_UPDATE_INTERVAL_MS = 1_000;
 const EXPIRY_MAX_MS = 30_000;
 const EXPIRY_MIN_MS = 500;
+/** Longer than an update takes, because the list can only keep its scroll position if one end changes at a time. */
+const TRIM_DELAY_MS = 100;
+
+export interface TimelineParts extends ItemParts {
+    histories: Histories;
+    reading: Reading;
+}
 
 export class Timeline extends Store<TimelineView> {
-    readonly #items = new Map<string, { event: MatrixEvent; item: TimelineItem | null; stale?: boolean }>();
-    /** Items as they were last published, by event id. */
-    readonly #lastItems = new Map<string, MessageItem>();
-    readonly #reactions = new ReactionIndex();
-    readonly #indexedEvents = new WeakSet<MatrixEvent>();
-    readonly #source: TimelineSource;
+    /** Null until a sync has brought the room. */
+    #source: { window: TimelineWindow; items: TimelineItems } | null = null;
+    readonly #position: ScrollPosition;
+    #isOpen = false;
     #loading = false;
+    #failed: Towards | null = null;
     #retryAt = 0;
+    #filledGap: HeldEvent | undefined;
     #expiryTimer: ReturnType<typeof setTimeout> | undefined;
-    #readUpTo: string | null;
-    #scrollTarget: TimelineView["scrollTarget"] = null;
-    #scrollToEndRequest = 0;
+    #place = new ReadingPlace();
     /** The user sees new messages as they arrive. */
     #watched = false;
-    /** While the view shows the newest messages, old ones may be unloaded. */
-    #atEnd = true;
     readonly #scheduleUpdate = throttle(() => this.#update(), UPDATE_INTERVAL_MS);
     readonly #scheduleSlowUpdate = throttle(() => this.#update(), CROWD_UPDATE_INTERVAL_MS);
-    readonly #unsubscribe: () => void;
+    readonly #subscriptions: (() => void)[];
 
     constructor(
         private readonly client: MatrixClient,
         readonly roomId: string,
-        private readonly outbox: SessionOutbox,
-        private readonly pendingDeletions: Readable<ReadonlySet<string>>,
-        private readonly reports: MissingKeyReports,
-        readonly threadId: string | null = null,
+        readonly threadId: string | null,
+        private readonly parts: TimelineParts,
     ) {
         super(EMPTY);
-        this.#source = threadId ? new ThreadWindow(client, roomId, threadId) : new RoomWindow(client, roomId);
-        this.#readUpTo = this.#room()?.getEventReadUpTo(client.getSafeUserId()) ?? null;
-        const unfollow = subscribeToRoom(client, roomId, {
-            onUpdate: () => this.#scheduleUpdate(),
-            onActivity: () => this.#scheduleCrowdUpdate(),
-            onEventChanged: (eventId) => this.#invalidate(eventId),
-            onEvent: (event) => this.#onEvent(event),
-            onRedaction: (eventId, by) => this.#onRedaction(eventId, by),
-            onMembersChanged: () => this.#invalidateAll(),
-            onTimelineReset: (before, back, forward) => {
-                // After a burst of reactions, only the gap is loaded, and not all reactions back to the last message.
-                const keeps = !this.#atEnd || (this.#watched && isLargeRoom(this.#room()));
-                if (this.#source instanceof RoomWindow) this.#source.onLiveReset(before, back, forward, keeps);
-                this.#scheduleUpdate();
-            },
-        });
-        const unwatch = [
-            outbox.subscribe(() => this.#scheduleUpdate()),
-            pendingDeletions.subscribe(() => this.#scheduleUpdate()),
-            reports.subscribe(() => this.#scheduleUpdate()),
-            serverLifetimes.subscribe(() => this.#scheduleUpdate()),
+        this.#position = new ScrollPosition(parts.unread, this.#scheduleUpdate);
+        this.#subscriptions = [
+            subscribeToRoom(client, roomId, {
+                onUpdate: this.#scheduleUpdate,
+                onTyping: () => this.#scheduleCrowdUpdate(),
+                onMembersChanged: () => this.#invalidateAll(),
+            }),
+            parts.histories.onChange((changed, change) => {
+                if (changed === roomId) change === "crowd" ? this.#scheduleCrowdUpdate() : this.#scheduleUpdate();
+            }),
+            ...[parts.outbox, parts.pendingDeletions, parts.reports, serverLifetimes].map((store) =>
+                store.subscribe(this.#scheduleUpdate),
+            ),
         ];
-        this.#unsubscribe = () => {
-            for (const stop of [unfollow, ...unwatch]) stop();
-        };
-        if (this.#source instanceof ThreadWindow) void this.#source.open().then(() => this.#scheduleUpdate());
-        else void this.#room()?.decryptAllEvents();
         this.#update();
+    }
+
+    get isShown(): boolean {
+        return this.#isOpen;
     }
 
     close(): void {
         clearTimeout(this.#expiryTimer);
-        this.#unsubscribe();
+        for (const stop of this.#subscriptions.splice(0)) stop();
+        this.#position.begin();
+        this.#source?.window.close();
     }
 
-    /** Call this when the room is opened: it moves the "new" line to the last read message. */
-    onRoomOpened(): void {
-        const read = this.#room()?.getEventReadUpTo(this.client.getSafeUserId()) ?? null;
-        this.#readUpTo = this.#watched && !this.#hasNewsAfter(read) ? null : read;
+    /** The timeline appears on the screen: at its first unread message, or where it was if a panel has only covered it. */
+    show(wasCovered = false): void {
+        this.#isOpen = true;
+        if (!wasCovered) this.#place = new ReadingPlace();
+        this.#filledGap = this.#window()?.history.beforeGap;
+        this.#window()?.showEnd();
+        this.#position.seekFirstUnread(this.#place.top);
         this.#update();
+
         if (!isLargeRoom(this.#room())) this.loadMembers();
+        if (!this.threadId) this.parts.reading.clearMarkedUnread(this.roomId).catch(logged("timeline"));
+    }
+
+    hide(): void {
+        this.#isOpen = this.#watched = false;
+        this.#position.begin();
+        this.#position.target = null;
+        this.#window()?.hide();
+        this.#update();
     }
 
     /** Of a large room, only the authors are known until this is called. */
@@ -144,48 +175,92 @@ export class Timeline extends Store<TimelineView> {
             .catch(logged("timeline"));
     }
 
-    /** Loads older messages, and further pages if one contains nothing to show. */
     loadOlder(): Promise<void> {
-        return this.#load(
-            () => this.#source.loadOlder(),
-            () => this.#source.hasOlder,
-            "newer",
-        );
+        return this.#load("older", (window) => window.loadOlder());
     }
 
     loadNewer(): Promise<void> {
-        return this.#load(
-            () => this.#source.loadNewer(),
-            () => this.#source.hasNewer,
-            "older",
-        );
+        return this.#load("newer", async (window) => {
+            if (!(await window.loadNewer())) await new Promise((resolve) => setTimeout(resolve, SYNC_WAIT_MS));
+        });
     }
 
-    /** Scrolls to a message, and loads it if necessary. Returns false if it cannot be found. */
-    async jumpTo(eventId: string): Promise<boolean> {
-        const here = this.getSnapshot().items.some((item) => item.eventId === eventId);
-        if (!here && this.#source instanceof RoomWindow) {
-            if (!(await this.#source.jumpTo(eventId).catch(logged("timeline", false)))) return false;
-            this.#atEnd = false;
+    /**
+     * Scrolls to a message, and loads it if necessary. Returns its place, which the caller has to open if that is another
+     * timeline, or null if the message does not exist. Throws if the server does not answer.
+     */
+    async jumpTo(eventId: string): Promise<MessagePlace | null> {
+        const wasSeeking = this.#position.isSeeking || this.#position.target?.kind === "unread";
+        const isCurrent = this.#position.begin();
+        this.#position.isOpening = wasSeeking && !this.#place.isLineFixed;
+        this.#update();
+
+        let hasJumped = false;
+        try {
+            const window = await this.#whenKnown();
+            const place = await this.#placeOf(window, eventId);
+            const isHere = place?.root === this.threadId || place?.eventId === this.threadId;
+            if (!place || !isHere) return place;
+
+            hasJumped = await window.showAround(place.eventId, isCurrent);
+            if (hasJumped) this.#position.set("message", place.eventId);
+            if (hasJumped) this.#place.skip(this.#unread().filter((held) => held.mention === held.id && !held.isSeen));
+
+            return hasJumped || !isCurrent() ? { ...place, root: this.threadId } : null;
+        } finally {
+            if (isCurrent() && !hasJumped && this.#position.isOpening) this.#position.seekFirstUnread();
+            else if (isCurrent()) this.#position.isOpening = false;
+            this.#update();
         }
-        this.#scrollTarget = { eventId, turn: (this.#scrollTarget?.turn ?? 0) + 1 };
-        this.#update();
-        return true;
     }
 
+    /** Shows the end, where the user's new message will appear. What that skips stays unread. */
+    showOwnMessage(): void {
+        this.#place.skip(this.#unread().slice(0, 1));
+        this.#goToEnd();
+    }
+
+    /** The user has chosen the end, so what that skips counts as read. */
     jumpToEnd(): void {
-        this.#scrollTarget = null;
-        if (this.#watched) this.#readUpTo = null;
-        this.#scrollToEndRequest += 1;
-        this.#atEnd = true;
-        if (this.#source instanceof RoomWindow && this.#source.hasNewer) this.#source.jumpToEnd();
-        else this.#source.trim("older");
+        this.#place.forgetSkipped();
+        this.#goToEnd();
+    }
+
+    jumpToFirstUnread(): void {
+        this.#place.isLineFixed = false;
+        this.#watched = false;
+        this.#position.seekFirstUnread();
         this.#update();
     }
 
-    /** The view reports whether it shows the newest messages. */
-    setAtEnd(end: boolean): void {
-        this.#atEnd = end;
+    /**
+     * The view reports which events were on the screen, while the user could see them. Returns false if some of them are
+     * still unread, because their keys or earlier messages are missing.
+     */
+    markSeen(eventIds: readonly string[]): boolean {
+        const window = this.#window();
+        if (!window || this.#position.isSeeking || this.#position.isOpening) return false;
+
+        const { history, scope, stretch } = window;
+        const { reading, unread } = this.parts;
+
+        // A key has just arrived, and the screen does not show its messages yet.
+        const isOutdated = (item: TimelineItem): boolean =>
+            item.kind === "message" &&
+            item.content.type === "locked" &&
+            item.content.reason !== "decrypting" &&
+            history.held.find(item.eventId ?? "")?.event.isDecryptionFailure() === false;
+        if (this.getSnapshot().items.some(isOutdated)) return false;
+
+        const before = unread.of(history).unread.filter((held) => held.isSeen).length;
+        const readable = this.#unread().filter(({ event }) => !event.isDecryptionFailure());
+        const seen = new Set(this.#place.onSeen(eventIds, readable));
+
+        // A mention is done with when it was seen, even if the mark cannot move that far yet.
+        if (unread.of(history).unread.filter((held) => held.isSeen).length > before) history.onChange("events");
+        reading.markSeen(history, scope, stretch, seen);
+
+        return !this.#unread().some(({ id }) => seen.has(id));
     }
 
     /**
@@ -193,65 +268,97 @@ export class Timeline extends Store<TimelineView> {
      * they were away.
      */
     setWatched(watched: boolean): void {
-        if (watched === this.#watched) return;
         this.#watched = watched;
-        if (!watched)
-            this.#readUpTo ??=
-                this.#source
-                    .events()
-                    .findLast((event) => !event.status)
-                    ?.getId() ?? null;
-        else if (!this.#hasNewsAfter(this.#readUpTo)) this.#readUpTo = null;
+        this.#scheduleUpdate();
+    }
+
+    #goToEnd(): void {
+        this.#position.begin();
+        this.#position.set("end", null);
+        if (this.#watched && this.#unread().length === 0) this.#place.firstNew = null;
+        if (this.#isOpen) this.#window()?.showEnd();
         this.#update();
     }
 
-    find(eventId: string): MatrixEvent | undefined {
-        return this.#source.find(eventId);
-    }
+    /** The unread messages of this timeline, oldest first. */
+    #unread(): HeldEvent[] {
+        const window = this.#window();
+        const unread = window ? this.parts.unread.of(window.history).unread : [];
 
-    /** Returns true if there are messages of others after this event. */
-    #hasNewsAfter(eventId: string | null): boolean {
-        const room = this.#room();
-        if (!room || eventId === null) return false;
-        const events = this.#source.events();
-        const from = events.findIndex((event) => event.getId() === eventId) + 1;
-        return events.slice(from).some((event) => {
-            const item = this.#isInTimeline(event) ? this.#item(room, event) : null;
-            return item?.kind === "message" && !item.own;
-        });
-    }
-
-    async #load(load: () => Promise<void>, more: () => boolean, trim: "older" | "newer"): Promise<void> {
-        if (!this.#room() || this.#loading || !more() || Date.now() < this.#retryAt) return;
-        this.#loading = true;
-        try {
-            const before = this.getSnapshot().items.length;
-            for (let page = 0; page < 4 && more(); page++) {
-                await load();
-                this.#retryAt = 0;
-                this.#update();
-                if (this.getSnapshot().items.length > before) break;
-            }
-        } catch (error) {
-            logFailure("timeline", error);
-            // Avoids a loop of failing requests; the next scroll tries again.
-            this.#retryAt = Date.now() + RETRY_MS;
-        } finally {
-            this.#loading = false;
-            this.#update();
-        }
-        // Separately: the list can only keep its scroll position if one end changes at a time.
-        setTimeout(() => this.#source.trim(trim) && this.#update(), 50);
-    }
-
-    /** Removes expired messages while they are on the screen. */
-    #updateAfter(ms: number): void {
-        clearTimeout(this.#expiryTimer);
-        this.#expiryTimer = setTimeout(() => this.#update(), Math.min(Math.max(ms + 1, EXPIRY_MIN_MS), EXPIRY_MAX_MS));
+        return unread.filter((held) => held.scope === window?.scope && held.kind !== "other");
     }
 
     #room(): Room | null {
         return this.client.getRoom(this.roomId);
+    }
+
+    /** A room that is joined again has a new history. */
+    #window(): TimelineWindow | undefined {
+        const history = this.parts.histories.of(this.roomId);
+        if (!history) this.#source = null;
+
+        if (history && this.#source?.window.history !== history) {
+            const window = new TimelineWindow(history, this.threadId, this.#scheduleUpdate);
+            this.#source = { window, items: new TimelineItems(history, this.threadId, this.parts) };
+            if (this.#isOpen) window.showEnd();
+        }
+
+        return this.#source?.window;
+    }
+
+    #whenKnown(): Promise<TimelineWindow> {
+        return new Promise((resolve) => {
+            const check = (): void => {
+                const window = this.#window();
+                if (!window) return;
+
+                stop();
+                resolve(window);
+            };
+            const stop = this.parts.histories.onChange(check);
+
+            check();
+        });
+    }
+
+    /** A link to an edit or a reaction leads to its message. */
+    async #placeOf({ history }: TimelineWindow, eventId: string): Promise<MessagePlace | null> {
+        const load = async (id: string): Promise<HeldEvent | undefined> =>
+            history.held.find(id) ??
+            history.fetch(id).catch((error: unknown) => (isRefusal(error) ? undefined : Promise.reject(error)));
+
+        const linked = await load(eventId);
+        const held = linked?.isAttachment ? await load(linked.relation!.target) : linked;
+
+        return held ? { eventId: held.id, root: held.root } : null;
+    }
+
+    async #load(towards: Towards, load: (window: TimelineWindow) => Promise<void>): Promise<void> {
+        const window = this.#window();
+        const hasMore = (towards === "older" ? window?.stretch.before : window?.stretch.after) ?? null;
+        if (!window || hasMore === null || this.#loading || Date.now() < this.#retryAt) return;
+
+        await this.#request(towards, () => load(window));
+
+        const trim = (): boolean => this.#isOpen && window.trim(towards === "older" ? "newer" : "older");
+        setTimeout(() => trim() && this.#update(), TRIM_DELAY_MS);
+    }
+
+    async #request(towards: Towards, send: () => Promise<void>): Promise<void> {
+        this.#loading = true;
+        this.#scheduleUpdate();
+        try {
+            await send();
+            this.#failed = null;
+        } catch (error) {
+            logFailure("timeline", error);
+            // Avoids a loop of failing requests; the view tries again.
+            this.#failed = towards;
+            this.#retryAt = Date.now() + RETRY_MS;
+        }
+
+        this.#loading = false;
+        this.#update();
     }
 
     /** For what all members do: reading, typing, reacting and joining. */
@@ -260,241 +367,106 @@ export class Timeline extends Store<TimelineView> {
         else this.#scheduleUpdate();
     }
 
-    #invalidate(eventId: string): void {
-        this.#items.delete(eventId);
-        this.#scheduleUpdate();
-    }
-
-    #onEvent(event: MatrixEvent): void {
-        this.#indexReaction(event);
-        if (isMinor(event) || event.isState()) return this.#scheduleCrowdUpdate();
-
-        const relation = event.getRelation();
-        if (relation?.rel_type === "m.thread") this.#items.delete(String(relation.event_id));
-        if (relation?.rel_type === "m.replace" && typeof relation.event_id === "string")
-            this.#onEdit(relation.event_id, event);
-        this.#scheduleUpdate();
-    }
-
-    /** The SDK only applies edits to events that it manages itself, not to those of our pages. */
-    #onEdit(targetId: string, edit: MatrixEvent): void {
-        const target = this.#source.find(targetId);
-        this.#items.delete(targetId);
-        if (!target || target.replacingEvent() === edit || this.#room()?.findEventById(targetId) === target) return;
-        if (target.getSender() !== edit.getSender() || target.isState() || target.isRedacted()) return;
-        if ((target.replacingEvent()?.getTs() ?? 0) <= edit.getTs()) target.makeReplaced(edit);
-    }
-
-    #onRedaction(eventId: string, by: MatrixEvent): void {
-        const reacted = this.#reactions.remove(eventId);
-        if (reacted) this.#items.delete(reacted);
-        const target = this.#source.find(eventId);
-        const room = this.#room();
-        if (target && room && !target.isRedacted()) target.makeRedacted(by, room);
-        this.#invalidate(eventId);
-    }
-
-    #indexReaction(event: MatrixEvent): void {
-        if (this.#indexedEvents.has(event)) return;
-        this.#indexedEvents.add(event);
-        const target = this.#reactions.add(event);
-        if (target) this.#items.delete(target);
-    }
-
-    /** Names or avatars may have changed: all items are created again. */
     #invalidateAll(): void {
-        for (const cached of this.#items.values()) cached.stale = true;
+        this.#source?.items.invalidateAll();
         this.#scheduleCrowdUpdate();
     }
 
     #update(): void {
         const room = this.#room();
-        if (!room) return this.set(EMPTY);
-        const me = this.client.getSafeUserId();
-        const events = this.#source.events();
-        const pending = pendingChangesIn(this.outbox.getSnapshot(), this.roomId);
-        const unsent = new Map(this.outbox.getSnapshot().map((one) => [one.txnId, one]));
-        const items = this.#receivedItems(room, events, pending, unsent, me);
-        if (!this.#source.hasNewer) this.#addPending(items, room, unsent, me);
-        this.#pruneItems(events.length);
+        const window = this.#window();
+        if (!room || !window || !this.#source) return this.set({ ...EMPTY, ...(room && roomFacts(room)) });
+
+        if (this.#isOpen) this.#follow(window);
+
+        const { events, isHoldingOlder } = window.visible();
+        const { stretch, history } = window;
+        const items = this.#source.items.of(events, stretch.events, stretch.after === null);
+        const { target, isOpening, isSeeking } = this.#position;
+        const rowOf = (id: string | null): string | null => id && firstRowFrom(events, items, id);
+        this.#updateAfter(this.#source.items.expiresInMs);
+
         this.set({
+            ...roomFacts(room),
+            ...this.#unreadIn(window),
             items,
-            hasOlder: this.#source.hasOlder,
-            hasBeginning: !this.#source.hasOlder && events.length > 0,
-            hasFailed: this.#retryAt > 0,
-            hasNewer: this.#source.hasNewer,
-            loading: this.#loading,
-            readUpTo: this.#readUpTo,
-            typing: this.#typing(room, me),
-            isJoined: room.getMyMembership() === "join",
-            maySend: room.maySendMessage(),
-            lifetime: roomLifetime(room),
-            scrollTarget: this.#scrollTarget,
-            scrollToEndRequest: this.#scrollToEndRequest,
+            hasOlder: stretch.before !== null || isHoldingOlder,
+            hasBeginning: stretch.before === null && !isHoldingOlder && events.length > 0,
+            failed: this.#failed,
+            hasNewer: stretch.after !== null,
+            loading: this.#loading || isHoldingOlder,
+            isOpening: isOpening || !this.#isOpen,
+            isSeeking,
+            isUnproven: history.hasUnproven,
+            firstNew: rowOf(this.#place.firstNew),
+            scrollTarget: target && { ...target, eventId: rowOf(target.eventId) ?? target.eventId },
         });
     }
 
-    #receivedItems(
-        room: Room,
-        events: readonly MatrixEvent[],
-        pending: PendingChanges,
-        unsent: Map<string, PendingEvent>,
-        me: string,
-    ): TimelineItem[] {
-        for (const event of events) this.#indexReaction(event);
-        const isOwnMessage = (event: MatrixEvent): boolean =>
-            event.getSender() === me && !event.isState() && !isMinor(event);
-        const readers = readerships(room, events, this.reports, isOwnMessage);
-        const items: TimelineItem[] = [];
-        const life = roomLifetime(room);
-        const from = life === null ? -Infinity : serverNow() - life;
-        const durations = callDurations(events);
-        let next = Infinity;
-        for (const event of events) {
-            if (event.getTs() < from && !event.isState()) continue;
-            if (!event.isState()) next = Math.min(next, event.getTs() - from);
-            if (event.status !== null || !this.#isInTimeline(event)) continue;
-            // Otherwise the message would flicker as undecryptable. Own messages are still shown as pending.
-            if (event.isBeingDecrypted() && !event.isDecryptionFailure()) continue;
-            let item = this.#item(room, event);
-            if (!item) continue;
-            const durationMs = durations.get(event.getId());
-            if (durationMs && item.kind === "state-event") item = { ...item, change: { kind: "called", durationMs } };
-            const txnId = item.own ? event.getUnsigned()?.transaction_id : undefined;
-            for (const one of item.own ? [...unsent.values()] : [])
-                if (one.txnId === txnId || one.eventId === item.eventId)
-                    this.#confirmReceived(one, item.eventId!, unsent);
-            items.push(
-                item.kind === "message" ? this.#withPendingChanges(item, pending, readers.get(event), me) : item,
-            );
+    /** What a timeline on the screen does after each change. */
+    #follow(window: TimelineWindow): void {
+        const { history, scope } = window;
+        this.#position.advance(window);
+
+        const [first] = this.#unread();
+        const opened = this.#position.target?.kind === "unread" ? this.#position.target.eventId : null;
+        const isDistant = this.parts.unread.knowledgeOf(history, scope) === "beyond";
+        if (!first) this.#place.isLineFixed = false;
+        else if (!this.#place.isLineFixed && !this.#watched) this.#place.firstNew = isDistant ? opened : first.id;
+
+        const head = history.beforeGap;
+        if (head && head !== this.#filledGap && !this.#loading) {
+            this.#filledGap = head;
+            void this.#request("newer", () => window.fillGapAfter(head));
         }
-        if (life !== null) this.#updateAfter(next);
-        return items;
+
+        // A page that stays open for weeks must not keep all messages.
+        if (this.#watched && window.stretch.after === null && !first) setTimeout(() => window.trim("older"), 0);
     }
 
-    /** The event arrived before the page was opened: it is no longer pending. */
-    #confirmReceived(one: PendingEvent, eventId: string, unsent: Map<string, PendingEvent>): void {
-        unsent.delete(one.txnId);
-        setTimeout(() => this.outbox.confirmEcho(eventId, one.txnId), 0);
+    #unreadIn({ history, scope }: TimelineWindow): Pick<TimelineView, "unread" | "mentions" | "threads"> {
+        const { counts, open, mentions } = this.parts.unread.of(history);
+        const threads = scope === MAIN ? [...counts].filter(([root, count]) => root !== MAIN && count > 0) : [];
+
+        return {
+            unread: {
+                count: counts.get(scope) ?? 0,
+                isLowerBound: open.has(scope),
+                isSkipped: !!this.#place.firstSkipped(this.#unread()),
+            },
+            mentions: mentions
+                .filter(({ root }) => scope === MAIN || root === scope)
+                .map(({ id, root }) => ({ eventId: id, root })),
+            threads: threads.map(([root, count]) => ({ root, count })),
+        };
     }
 
-    #isInTimeline(event: MatrixEvent): boolean {
-        if (this.threadId) return true;
-        const root = event.threadRootId;
-        return !root || event.isThreadRoot || root === event.getId();
-    }
+    /** Removes expired messages while they are on the screen. */
+    #updateAfter(ms: number): void {
+        clearTimeout(this.#expiryTimer);
+        if (ms === Infinity) return;
 
-    #item(room: Room, event: MatrixEvent): TimelineItem | null {
-        const id = event.getId() ?? "";
-        const cached = this.#items.get(id);
-        if (cached?.event === event && !cached.stale) return cached.item;
-        const item = reuseIfEqual(
-            eventToItem(this.client, room, event),
-            cached?.event === event ? cached.item : undefined,
-        );
-        this.#items.set(id, { event, item });
-        return item;
-    }
-
-    /** Adds reactions, and applies unsent changes. */
-    #withPendingChanges(
-        item: MessageItem,
-        pending: PendingChanges,
-        readership: Readership | undefined,
-        me: string,
-    ): MessageItem {
-        const id = item.eventId ?? "";
-        if (item.content.type === "deleted") return item;
-        if (pending.redacted.has(id) || this.pendingDeletions.getSnapshot().has(id))
-            return { ...item, content: { type: "deleted", by: null }, reactions: [], thread: null };
-        const reactions = this.#reactions.reactionsOf(
-            id,
-            me,
-            pending.redacted,
-            pending.reactions.get(id) ?? [],
-            this.client.getIgnoredUsers(),
-        );
-        const edit = pending.edits.get(id);
-        const [readCount, unable] = [readership?.readers.length ?? 0, readership?.unable ?? []];
-        if (reactions.length + readCount + unable.length === 0 && !edit && !this.threadId) return item;
-        let changed: MessageItem = { ...item, reactions };
-        if (this.threadId) changed.thread = null;
-        if (readCount > 0) changed = { ...changed, state: "read", readCount };
-        if (unable.length > 0) changed.unreadableFor = unable;
-        if (edit)
-            changed = {
-                ...changed,
-                content: messageContent((edit.content["m.new_content"] ?? {}) as Record<string, unknown>),
-                edited: true,
-                state: edit.state,
-            };
-        const shown = reuseIfEqual(changed, this.#lastItems.get(id));
-        this.#lastItems.set(id, shown);
-        return shown;
-    }
-
-    #addPending(items: TimelineItem[], room: Room, unsent: Map<string, PendingEvent>, me: string): void {
-        for (const one of unsent.values()) {
-            if (one.roomId !== this.roomId) continue;
-            const { rel_type, event_id } = relationOf(one);
-            if (
-                rel_type === "m.replace" ||
-                rel_type === "m.annotation" ||
-                rel_type === "m.reference" ||
-                one.type === "m.room.redaction"
-            )
-                continue;
-            if (one.eventId && items.some((item) => item.eventId === one.eventId)) continue;
-            const thread = rel_type === "m.thread" ? event_id : null;
-            if (thread === this.threadId || (!this.threadId && !thread)) items.push(pendingItem(room, one, me));
-        }
-    }
-
-    /** Removes cached items of events that are no longer loaded. */
-    #pruneItems(held: number): void {
-        if (this.#items.size < held + 500) return;
-        const ids = new Set(this.#source.events().map((event) => event.getId()));
-        for (const held of [this.#items, this.#lastItems])
-            for (const id of held.keys()) if (!ids.has(id)) held.delete(id);
-    }
-
-    #typing(room: Room, me: string): string[] {
-        const writing = room
-            .getMembersWithMembership("join")
-            .filter((member) => member.typing && member.userId !== me && !this.client.isUserIgnored(member.userId));
-        return writing.map((member) => personOf(room, member.userId).name);
+        this.#expiryTimer = setTimeout(() => this.#update(), Math.min(Math.max(ms + 1, EXPIRY_MIN_MS), EXPIRY_MAX_MS));
     }
 }
 
-function pendingItem(room: Room, one: PendingEvent, me: string): MessageItem {
-    const relation = relationOf(one) as {
-        rel_type?: string;
-        event_id?: string;
-        is_falling_back?: boolean;
-        "m.in_reply_to"?: { event_id?: string };
-    };
-    const threaded = relation.rel_type === "m.thread";
+function roomFacts(room: Room): Pick<TimelineView, "typing" | "isJoined" | "maySend" | "lifetime"> {
+    const writing = room
+        .getMembersWithMembership("join")
+        .filter(({ typing, userId }) => typing && userId !== room.myUserId && !room.client.isUserIgnored(userId));
+
     return {
-        kind: "message",
-        key: one.txnId,
-        eventId: one.eventId,
-        txnId: one.txnId,
-        sender: personOf(room, me),
-        own: true,
-        at: one.createdAt,
-        content: contentOfType(one.type, one.content) ?? messageContent(one.content),
-        edited: false,
-        encrypted: room.hasEncryptionStateEvent(),
-        replyTo: threaded && relation.is_falling_back ? null : (relation["m.in_reply_to"]?.event_id ?? null),
-        threadRoot: threaded ? (relation.event_id ?? null) : null,
-        thread: null,
-        reactions: [],
-        mentions: mentionedIds(one.content),
-        mentionsMe: false,
-        priority: room.currentState.mayTriggerNotifOfType("room", me) ? urgencyOf(one.content) : null,
-        state: one.state,
-        readCount: 0,
-        refusal: one.refusal,
-        progress: one.attachments.length > 0 ? (one.progress ?? 0) : null,
+        typing: writing.map((member) => personOf(room, member.userId).name),
+        isJoined: room.getMyMembership() === "join",
+        maySend: room.maySendMessage(),
+        lifetime: roomLifetime(room),
     };
+}
+
+/** The event with this id, or the next one if it turns out to have no row. Null if it is not shown. */
+function firstRowFrom(events: readonly HeldEvent[], items: readonly TimelineItem[], id: string): string | null {
+    const index = events.findIndex((held) => held.id === id);
+    const shown = new Set(items.map((item) => item.eventId));
+
+    return index === -1 ? null : (events.slice(index).find((held) => shown.has(held.id))?.id ?? null);
 }

@@ -1,295 +1,223 @@
-/** The loaded part of a room's history: pages from the server, and the live timeline of the SDK. */
-import { Direction, Method, type IEvent, type MatrixClient, type MatrixEvent, type Room } from "matrix-js-sdk";
-import { networkFetch } from "../network.ts";
+/** The part of a room's or a thread's history that a timeline shows, and the requests that extend it. */
 import { logged } from "../../model/failureLog.ts";
-import { isMinor } from "../events/latestEvents.ts";
-import { without } from "../events/historyPages.ts";
+import type { Stretch, Stretches } from "../../model/history/stretches.ts";
+import { MAIN } from "../../model/history/unread.ts";
+import { isRefusal } from "../failures.ts";
+import type { HeldEvent } from "../history/heldEvent.ts";
+import { EVENTS_PER_PAGE, fetchContext, fetchThreadPage, type Page, type Towards } from "../history/pages.ts";
+import { FULL_SIZE, inThread, type RoomHistory } from "../history/roomHistory.ts";
 import { isLargeRoom } from "../sdk/largeRooms.ts";
 
-/** Consecutive events without gaps. The tokens continue at both ends. */
-interface Page {
-    events: MatrixEvent[];
-    /** Null at the beginning of the room, and undefined if the server has to be asked for it. */
-    older: string | null | undefined;
-    newer: string | null;
+const MEMBER = "m.room.member";
+const DECRYPTED_AT_ONCE = 30;
+const GAP_PAGES_MAX = 10;
+
+export interface Visible {
+    events: readonly HeldEvent[];
+    /** Older events are loaded, and appear when they are decrypted. */
+    isHoldingOlder: boolean;
 }
 
-/** The events of a timeline. */
-export interface TimelineSource {
-    events(): readonly MatrixEvent[];
-    readonly hasOlder: boolean;
-    /** The list ends before the newest message of the room. */
-    readonly hasNewer: boolean;
-    loadOlder(): Promise<void>;
-    loadNewer(): Promise<void>;
-    /** Unloads events that are far from the visible part. Returns true if there were any. */
-    trim(end: "older" | "newer"): boolean;
-    find(eventId: string): MatrixEvent | undefined;
-}
-
-const EVENTS_PER_PAGE = 100;
-/** The maximum number of loaded events. About 30 are visible at once. */
-export const EVENTS_MAX = 900;
-const EVENTS_AFTER_TRIM = 600;
-/** Minor events take hardly any rows, and those of a crowd must not push their message out. */
-const MINOR_WEIGHT = 1 / 16;
-
-export class RoomWindow implements TimelineSource {
-    #pages: Page[] = [];
-    /** The live timeline continues the last page. */
-    #reachesLive = true;
-    /** The first event of the room, if it is in the live timeline. */
-    #firstEventId: string | null = null;
+export class TimelineWindow {
+    readonly scope: string;
     #skipsMembers = false;
+    /** The first and the last event that were shown. */
+    #range: readonly [HeldEvent, HeldEvent] | null = null;
+    #isOpen = false;
 
+    /** `onChange`: `visible` has more to show. */
     constructor(
-        private readonly client: MatrixClient,
-        private readonly roomId: string,
-    ) {}
-
-    get hasOlder(): boolean {
-        const page = this.#pages[0];
-        if (page) return page.older !== null;
-        const live = this.#live();
-        if (!live || live.getPaginationToken(Direction.Backward) !== null) return live !== undefined;
-        return this.#continuesBefore(live.getEvents());
+        readonly history: RoomHistory,
+        private readonly root: string | null,
+        private readonly onChange: () => void,
+    ) {
+        this.scope = root ?? MAIN;
+        if (root && !history.held.find(root)) history.fetch(root).catch(logged("timelineWindow"));
     }
 
-    /** A stored timeline may have no token at its beginning. */
-    #continuesBefore(events: readonly MatrixEvent[]): boolean {
-        const first = firstOf(events);
-        return first !== undefined && first.getType() !== "m.room.create" && first.getId() !== this.#firstEventId;
+    get stretch(): Stretch<HeldEvent> {
+        return this.#stretches.shown;
     }
 
-    get hasNewer(): boolean {
-        return !this.#reachesLive;
-    }
+    /**
+     * The events to show. They end at the nearest ones that are still being decrypted, so rows never appear between others.
+     * Only one end changes with each call, because the list cannot keep its scroll position otherwise.
+     */
+    visible(): Visible {
+        if (this.#isOpen) this.#stretches.show(this.stretch);
 
-    events(): readonly MatrixEvent[] {
-        const live = this.#reachesLive ? (this.#live()?.getEvents() ?? []) : [];
-        if (this.#pages.length === 0) return live;
-        const known = new Set(live.map((event) => event.getId()));
-        return [...this.#pages.flatMap((page) => page.events.filter((event) => !known.has(event.getId()))), ...live];
-    }
+        const all = this.#inScope();
+        const isReady = (held: HeldEvent | undefined): boolean => held !== undefined && !held.hidesRow;
+        const [firstBefore, lastBefore] = this.#range?.map((held) => all.indexOf(held)) ?? [-1, -1];
+        const anchor = [lastBefore!, firstBefore!, all.length - 1].find((index) => index >= 0) ?? 0;
 
-    find(eventId: string): MatrixEvent | undefined {
-        for (const page of this.#pages) {
-            const found = page.events.find((event) => event.getId() === eventId);
-            if (found) return found;
+        let [from, to] = [anchor, anchor];
+        while (isReady(all[to])) to++;
+        while (to > anchor && isReady(all[from - 1])) from--;
+        this.#decrypt([...all.slice(Math.max(0, from - DECRYPTED_AT_ONCE), to + DECRYPTED_AT_ONCE)]);
+
+        if (firstBefore! > from && lastBefore !== -1 && to - 1 !== lastBefore) {
+            from = firstBefore!;
+            this.onChange();
         }
-        return this.#room()?.findEventById(eventId);
+        if (to > from) this.#range = [all[from]!, all[to - 1]!];
+
+        return { events: all.slice(from, to), isHoldingOlder: from > 0 || (to === from && all.length > 0) };
     }
 
-    async loadOlder(): Promise<void> {
-        const first = this.#pages[0];
-        const live = this.#live();
-        if (first && first.older === undefined) first.older = await this.#tokenBefore(firstOf(first.events)!);
-        const token = first ? first.older : await this.#liveToken();
-        if (!token) return;
-        const answer = await this.#fetchPage(token, Direction.Backward);
-        // The live timeline may have been reset in the meantime: then these events do not continue it.
-        if (this.#pages[0] !== first || (!first && this.#live() !== live)) return;
-        const events = this.#toEvents(answer.chunk, answer.state).reverse();
-        // An empty page need not be the last one.
-        this.#pages.unshift({ events, older: answer.end && answer.end !== token ? answer.end : null, newer: token });
+    /** Shows the newest events. From now on, a gap after them does not take them away. */
+    showEnd(): void {
+        if (this.stretch.after !== null || !this.#isOpen) this.#range = null;
+        this.#isOpen = true;
+        this.#stretches.show(this.#stretches.live);
     }
 
-    async loadNewer(): Promise<void> {
-        const last = this.#pages.at(-1);
-        if (this.#reachesLive || !last) return;
-        if (last.newer === null) {
-            this.#reachesLive = true;
-            return;
+    /** Shows the stretch with this event, and loads it if necessary. Returns false if the server does not have it. */
+    async showAround(id: string, isCurrent: () => boolean): Promise<boolean> {
+        const has = ({ events, before }: Stretch<HeldEvent>): boolean =>
+            id === this.root ? before === null : events.some((held) => held.id === id);
+        const wasShown = has(this.stretch);
+
+        // Other stretches may have missed edits and deletions, so they only serve without a server.
+        if (!wasShown && !has(this.#stretches.live)) {
+            await this.#loadAround(id).catch((error: unknown) => {
+                if (!isRefusal(error) && !this.#stretches.all.some(has)) throw error;
+            });
         }
-        const answer = await this.#fetchPage(last.newer, Direction.Forward);
-        if (this.#pages.at(-1) !== last) return;
-        const live = new Set(
-            this.#live()
-                ?.getEvents()
-                .map((event) => event.getId()),
-        );
-        const events = this.#toEvents(answer.chunk, answer.state);
-        const end = !answer.end || answer.end === last.newer;
-        this.#pages.push({ events, older: last.newer, newer: end ? null : answer.end! });
-        if (end || events.some((event) => live.has(event.getId()))) this.#reachesLive = true;
-    }
 
-    /** Loads the events around this one. Returns false if the server does not know it. */
-    async jumpTo(eventId: string): Promise<boolean> {
-        const path = `/_matrix/client/v3/rooms/${encodeURIComponent(this.roomId)}/context/${encodeURIComponent(eventId)}?limit=${EVENTS_PER_PAGE}&filter=${encodeURIComponent('{"lazy_load_members":true}')}`;
-        const response = await networkFetch(this.client.baseUrl + path, {
-            headers: { Authorization: `Bearer ${this.client.getAccessToken()}` },
-        });
-        if (response.status === 404 || response.status === 403) return false;
-        if (!response.ok) throw new TypeError(`no answer: ${response.status}`);
-        const answer = (await response.json()) as ContextResponse;
-        if (!answer.event) return false;
-        const raw = [...(answer.events_before ?? []).toReversed(), answer.event, ...(answer.events_after ?? [])];
-        const events = this.#toEvents(raw, answer.state ?? []);
-        this.#pages = [{ events, older: answer.start ?? null, newer: answer.end ?? null }];
-        const live = new Set(
-            this.#live()
-                ?.getEvents()
-                .map((event) => event.getId()),
-        );
-        this.#reachesLive = answer.end === undefined || events.some((event) => live.has(event.getId()));
+        const found = [this.#stretches.live, ...this.#stretches.all].find(has);
+        if (!isCurrent() || !found) return false;
+        this.#stretches.show(found);
+
+        const all = this.#inScope();
+        const [first = -1, last = -1] = this.#range?.map((held) => all.indexOf(held)) ?? [];
+        const at = all.findIndex((held) => held.id === id);
+        if (at !== -1 && (first === -1 || at < first || at > last)) this.#range = [all[at]!, all[at]!];
+        this.#isOpen = true;
+
         return true;
     }
 
-    /** Returns to the live timeline, and unloads all pages. */
-    jumpToEnd(): void {
-        this.#pages = [];
-        this.#reachesLive = true;
+    hide(): void {
+        this.#isOpen = false;
+        this.#stretches.hide();
     }
 
-    /** The SDK has reset the live timeline because of a gap: the previous events become a page. */
-    onLiveReset(before: readonly MatrixEvent[], back: string | null, forward: string | null, keep: boolean): void {
-        if (!keep || !this.#reachesLive || forward === null) {
-            if (!keep) this.jumpToEnd();
-            return;
-        }
-        const known = new Set(this.#pages.flatMap((page) => page.events));
-        const events = before.filter((event) => !known.has(event));
-        const older = back ?? (this.#continuesBefore(events) ? undefined : null);
-        this.#pages.push({ events, older, newer: forward });
-        this.#reachesLive = false;
+    close(): void {
+        this.hide();
+        if (this.root) this.history.closeThread(this.root);
     }
 
-    trim(end: "older" | "newer"): boolean {
-        const count = this.#pages.reduce((sum, page) => sum + weightOf(page), 0);
-        if (count <= EVENTS_MAX) return false;
-        let held = count;
-        while (held > EVENTS_AFTER_TRIM && this.#pages.length > 1) {
-            const page = end === "older" ? this.#pages.shift()! : this.#pages.pop()!;
-            held -= weightOf(page);
-            if (end === "newer") this.#reachesLive = false;
-        }
-        return held < count;
-    }
-
-    /** After a page that is mostly joins, a large room skips the others, or each reader would load all of them. */
-    async #fetchPage(from: string, direction: Direction): ReturnType<MatrixClient["createMessagesRequest"]> {
-        const filter = this.#skipsMembers ? without(["m.room.member"]) : undefined;
-        const page = await this.client.createMessagesRequest(this.roomId, from, EVENTS_PER_PAGE, direction, filter);
-
-        const members = page.chunk.filter((event) => event?.type === "m.room.member");
-        this.#skipsMembers ||= members.length > EVENTS_PER_PAGE / 2 && isLargeRoom(this.#room());
-
-        return page;
-    }
-
-    /** The token at which the live timeline begins, from the server if necessary. */
-    async #liveToken(): Promise<string | null> {
-        const live = this.#live();
-        const known = live?.getPaginationToken(Direction.Backward) ?? null;
-        const first = live && firstOf(live.getEvents());
-        if (known !== null || !live || !first || !this.hasOlder) return known;
-        const start = await this.#tokenBefore(first);
-        if (this.#live() !== live) return null;
-        if (start === null) this.#firstEventId = first.getId()!;
-        live.setPaginationToken(start, Direction.Backward);
-        return start;
-    }
-
-    async #tokenBefore(event: MatrixEvent): Promise<string | null> {
-        const path = `/rooms/${encodeURIComponent(this.roomId)}/context/${encodeURIComponent(event.getId()!)}`;
-        const { start } = await this.client.http.authedRequest<{ start?: string }>(Method.Get, path, { limit: "0" });
-        return start ?? null;
-    }
-
-    #room(): Room | null {
-        return this.client.getRoom(this.roomId);
-    }
-
-    #live() {
-        return this.#room()?.getLiveTimeline();
-    }
-
-    #toEvents(raw: readonly Partial<IEvent>[], state: readonly Partial<IEvent>[] = []): MatrixEvent[] {
-        const map = this.client.getEventMapper();
-        if (state.length > 0) this.#room()?.currentState.setUnknownStateEvents(state.map((one) => map(one)));
-        const events: MatrixEvent[] = [];
-        for (const one of raw) {
-            try {
-                if (typeof one?.event_id === "string") events.push(map({ ...one, room_id: this.roomId }));
-            } catch {
-                // One malformed event must not hide the others.
-            }
-        }
-        return events;
-    }
-}
-
-function weightOf({ events }: Page): number {
-    return events.reduce((sum, event) => sum + (isMinor(event) ? MINOR_WEIGHT : 1), 0);
-}
-
-function firstOf(events: readonly MatrixEvent[]): MatrixEvent | undefined {
-    return events.find((event) => event.getId() && !event.status);
-}
-
-interface ContextResponse {
-    event?: IEvent;
-    events_before?: IEvent[];
-    events_after?: IEvent[];
-    state?: IEvent[];
-    start?: string;
-    end?: string;
-}
-
-/** The messages of a thread, with its first message at the top. */
-export class ThreadWindow implements TimelineSource {
-    readonly hasNewer = false;
-    #root: MatrixEvent | undefined;
-
-    constructor(
-        private readonly client: MatrixClient,
-        private readonly roomId: string,
-        readonly rootId: string,
-    ) {}
-
-    get hasOlder(): boolean {
-        return this.#thread()?.liveTimeline.getPaginationToken(Direction.Backward) != null;
-    }
-
-    /** Registers the thread in the SDK, which then loads its messages. */
-    async open(): Promise<void> {
-        const room = this.client.getRoom(this.roomId);
-        if (!room) return;
-        this.#root = room.findEventById(this.rootId);
-        if (!this.#root) {
-            const raw = await this.client
-                .fetchRoomEvent(this.roomId, this.rootId)
-                .catch(logged("timelineWindow", null));
-            if (raw) this.#root = this.client.getEventMapper()({ ...raw, room_id: this.roomId });
-        }
-        if (!room.getThread(this.rootId) && this.#root) room.createThread(this.rootId, this.#root, [], false);
-    }
-
-    events(): readonly MatrixEvent[] {
-        const thread = this.#thread();
-        const events = thread?.events ?? [];
-        const root = thread?.rootEvent ?? this.#root;
-        return root && !events.some((event) => event.getId() === this.rootId) ? [root, ...events] : events;
-    }
-
-    find(eventId: string): MatrixEvent | undefined {
-        return this.#thread()?.findEventById(eventId) ?? this.client.getRoom(this.roomId)?.findEventById(eventId);
+    /** Unloads events that are far from the visible part. Returns true if there were any. */
+    trim(end: Towards): boolean {
+        return this.#stretches.trim(end, FULL_SIZE);
     }
 
     async loadOlder(): Promise<void> {
-        const thread = this.#thread();
-        if (thread)
-            await this.client.paginateEventTimeline(thread.liveTimeline, { backwards: true, limit: EVENTS_PER_PAGE });
+        await this.#loadBefore(this.#stretches, this.stretch);
     }
 
-    async loadNewer(): Promise<void> {}
+    /** Returns false if the server has nothing newer, although no sync has come that far yet. */
+    async loadNewer(): Promise<boolean> {
+        const stretches = this.#stretches;
+        const from = this.stretch.after;
+        const liveBefore = stretches.live.before;
+        if (from === null) return true;
 
-    trim(): boolean {
-        return false;
+        const page = await this.#fetch(from, "newer");
+        const events = this.#adopt(page);
+
+        // At the server's end, the page has passed everything that a sync had delivered before the request.
+        const isOmitted = (held: HeldEvent): boolean => this.#mayBeOmitted(held);
+        const reachesLive = stretches.live.before === liveBefore && stretches.live.events.every(isOmitted);
+        stretches.addNewer(from, events, page.next ?? (reachesLive ? liveBefore : null) ?? from);
+        if (page.next === null && reachesLive && liveBefore === null) stretches.show(stretches.live);
+
+        return this.stretch.after !== from;
     }
 
-    #thread() {
-        return this.client.getRoom(this.roomId)?.getThread(this.rootId) ?? null;
+    /** Loads the room back to an event, because the gap after it may have edits and deletions of what is on the screen. */
+    async fillGapAfter(head: HeldEvent): Promise<void> {
+        for (let pages = 0; pages < GAP_PAGES_MAX; pages++) {
+            const { timeline } = this.history;
+            if (timeline.live.before === null || timeline.live.events.includes(head)) return;
+
+            const from = timeline.live.before;
+            const page = await this.history.fetchPage(from, "older", []);
+            this.history.addOlder(this.#sharing(timeline, page), from, this.history.adopt(page), page);
+        }
+    }
+
+    get #stretches(): Stretches<HeldEvent> {
+        return this.root ? this.history.threadOf(this.root) : this.history.timeline;
+    }
+
+    /** A thread's first message stands above it, once nothing is missing in between. */
+    #inScope(): HeldEvent[] {
+        const { events, before } = this.stretch;
+        const root = this.root && before === null ? this.history.held.find(this.root) : undefined;
+
+        return [...(root ? [root] : []), ...events.filter((held) => held.scope === this.scope)];
+    }
+
+    /** A page need not have this event, so the two cannot be joined by it. */
+    #mayBeOmitted({ event, isAttachment }: HeldEvent): boolean {
+        if (event.isState()) return this.#skipsMembers && event.getType() === MEMBER;
+        if (this.root && (isAttachment || event.isRedacted())) return true;
+
+        return this.history.room.client.isUserIgnored(event.getSender() ?? "");
+    }
+
+    #decrypt(events: readonly HeldEvent[]): void {
+        for (const held of events)
+            if (held.isUndecrypted) void this.history.room.client.decryptEventIfNeeded(held.event);
+    }
+
+    async #loadBefore(stretches: Stretches<HeldEvent>, { before: from }: Stretch<HeldEvent>): Promise<void> {
+        if (from === null) return;
+
+        const page = await this.#fetch(from, "older");
+        this.history.addOlder(this.#sharing(stretches, page), from, this.#adopt(page), page);
+    }
+
+    /** A whole page of a small room saves the search for unread messages a request. */
+    #sharing(stretches: Stretches<HeldEvent>, page: Page): Stretches<HeldEvent>[] {
+        const isWhole = stretches === this.history.timeline && !isLargeRoom(this.history.room) && !page.isFiltered;
+
+        return isWhole ? [stretches, this.history.news] : [stretches];
+    }
+
+    async #loadAround(id: string): Promise<void> {
+        const { client, roomId } = this.history.room;
+        const stretches = this.#stretches;
+        const context = await fetchContext(client, roomId, id, this.root ? 0 : EVENTS_PER_PAGE);
+        const events = this.history.adopt(context);
+        const isBeginning = id === this.root || events[0]?.event.getType() === "m.room.create";
+
+        stretches.addDetached(events, isBeginning ? null : context.before, context.after);
+    }
+
+    #adopt(page: Page): HeldEvent[] {
+        const events = this.history.adopt(page);
+
+        return this.root ? inThread(events, this.root) : events;
+    }
+
+    async #fetch(from: string, towards: Towards): Promise<Page> {
+        const { room } = this.history;
+
+        // The room's pages have the replies too. They serve without a server, and if the first message is hidden.
+        if (this.root) {
+            const page = fetchThreadPage(room.client, room.roomId, this.root, from, towards);
+
+            return page.catch(() => this.history.fetchPage(from, towards, []));
+        }
+
+        // After a page that is mostly joins, a large room skips the others, or each reader would load all of them.
+        const page = await this.history.fetchPage(from, towards, this.#skipsMembers ? [MEMBER] : []);
+        const members = page.events.filter((event) => event?.type === MEMBER);
+        this.#skipsMembers ||= members.length > EVENTS_PER_PAGE / 2 && isLargeRoom(room);
+
+        return page;
     }
 }

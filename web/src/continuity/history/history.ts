@@ -2,9 +2,12 @@
  * The message history on the device: everything that was loaded or received, exactly as the server sent it. Encrypted
  * messages remain encrypted. Rooms can therefore be scrolled back without a server.
  *
- * The events of a room are stored in segments without gaps, numbered by their place. The server's pagination tokens are
- * stored with the place that they refer to, so that a request with a token gets the same response as from the server.
- * When paging back reaches an older segment, the two are linked.
+ * Each event names the one directly before it, once a sync or a page of the server has proven that. The server's pagination
+ * tokens are stored with the event that follows them, so that a request with a token gets the same response as from the
+ * server. Events are grouped in segments and numbered by their place there; a full store deletes whole segments.
+ *
+ * Version 1.1 took events with adjacent places for neighbours, which is wrong after a write that was lost. Such history is
+ * still read, and marked as unproven. Each page from the server repairs the part that it covers.
  */
 
 import type { IDBPTransaction } from "idb";
@@ -17,12 +20,24 @@ export interface Page {
     state: Event[];
     start: string;
     end?: string;
+    /** Events may be missing between these. */
+    [UNPROVEN]?: true;
 }
 
-interface LivePart {
-    events?: Event[];
-    limited?: boolean;
-    prev_batch?: string;
+export const UNPROVEN = "io.alphorn.unproven";
+
+export interface LivePart {
+    events: readonly Event[];
+    /** The token before them. */
+    token: string | null;
+    /** The id of the event directly before them; null after a gap. */
+    previous: string | null;
+}
+
+interface Placement {
+    neighbour: EventRow | undefined;
+    side: "first" | "last";
+    previous: string | null;
 }
 
 type StoreName = "events" | "tokens" | "segments" | "people";
@@ -33,6 +48,8 @@ const STORES: StoreName[] = ["events", "tokens", "segments", "people"];
 const BYTES_MAX = 96 * 1024 * 1024;
 /** The maximum number of events in one response, even if the next token is further away. */
 const CHUNK_MAX = 500;
+/** What a row needs besides its event. */
+const ROW_BYTES = 100;
 
 export class History {
     readonly #database: SessionDatabase;
@@ -50,14 +67,14 @@ export class History {
     }
 
     /** Stores the timeline of a room from a sync response. */
-    addLive(room: string, timeline: LivePart): Promise<void> {
+    addLive(room: string, part: LivePart): Promise<void> {
         void this.#writeDeferred(room);
-        return this.#writeLive(room, timeline);
+        return this.#writeLive(room, part);
     }
 
     /** The same, but written later: by `writeNextDeferred`, or as soon as the room is read. */
-    deferLive(room: string, timeline: LivePart): void {
-        this.#deferred.set(room, [...(this.#deferred.get(room) ?? []), timeline]);
+    deferLive(room: string, part: LivePart): void {
+        this.#deferred.set(room, [...(this.#deferred.get(room) ?? []), part]);
     }
 
     /** Writes the deferred events of one room. Returns false if there are none. */
@@ -74,36 +91,16 @@ export class History {
         await Promise.allSettled(parts.map((part) => this.#writeLive(room, part)));
     }
 
-    #writeLive(room: string, timeline: LivePart): Promise<void> {
+    #writeLive(room: string, part: LivePart): Promise<void> {
         return this.#enqueue(async (transaction) => {
-            const events = (timeline.events ?? []).filter(hasEventId);
-            let segment = await newestSegment(transaction, room);
-            const last = segment && (await eventAt(transaction, room, segment.segment, segment.last));
-            const joins =
-                segment && (!timeline.limited || (last && events.some((event) => event.event_id === last.id)));
-            if (!segment || !joins) {
-                const number = (segment?.segment ?? 0) + 1;
-                segment = { room, segment: number, first: 0, last: -1, before: null, bytes: 0, usedAt: this.#now() };
+            let previous = part.previous;
+            let neighbour = previous === null ? undefined : await eventById(transaction, room, previous);
+
+            for (const [index, event] of part.events.filter(hasEventId).entries()) {
+                const row = await this.#put(transaction, room, event, { neighbour, side: "last", previous });
+                if (index === 0 && part.token) await putToken(transaction, part.token, row);
+                [previous, neighbour] = [row.id, row];
             }
-            let begin: number | null = null;
-            for (const event of events) {
-                const known = await eventById(transaction, room, event.event_id as string);
-                if (known) {
-                    if (known.segment === segment.segment) begin ??= known.place;
-                    continue;
-                }
-                segment.last += 1;
-                begin ??= segment.last;
-                await this.#putEvent(transaction, segment, segment.last, event);
-                if (event.type === "m.room.redaction") await applyRedaction(transaction, room, event);
-            }
-            if (timeline.prev_batch && begin !== null) {
-                const token = timeline.prev_batch;
-                await transaction
-                    .objectStore("tokens")
-                    .put({ room, token, segment: segment.segment, place: begin } satisfies TokenRow);
-            }
-            await transaction.objectStore("segments").put({ ...segment, usedAt: this.#now() });
         });
     }
 
@@ -111,35 +108,18 @@ export class History {
     addOlder(room: string, from: string, page: Page): Promise<void> {
         void this.#writeDeferred(room);
         return this.#enqueue(async (transaction) => {
-            const start = await transaction.objectStore("tokens").get([room, from]);
-            if (!start) return;
-            const segment = await transaction.objectStore("segments").get([room, start.segment]);
-            if (!segment) return;
-            let place = start.place;
-            let other: EventRow | null = null;
-            for (const event of (page.chunk ?? []).filter(hasEventId)) {
-                const known = await eventById(transaction, room, event.event_id as string);
-                if (known && known.segment !== segment.segment) {
-                    other = known;
-                    break;
-                }
-                if (known) {
-                    place = known.place;
-                    continue;
-                }
-                // Segments only grow at their beginning. Elsewhere the server must have omitted events.
-                if (place !== segment.first) return;
-                place -= 1;
-                segment.first = place;
-                await this.#putEvent(transaction, segment, place, event);
+            const chunk = (page.chunk ?? []).filter(hasEventId);
+            let neighbour = await eventAfter(transaction, room, from);
+            if (!neighbour) return;
+
+            for (const event of chunk) {
+                await transaction.objectStore("events").put({ ...neighbour, previous: event.event_id as string });
+                neighbour = await this.#put(transaction, room, event, { neighbour, side: "first", previous: null });
             }
-            if (other) segment.before = { segment: other.segment, place: other.place + 1 };
-            else if (page.end && (page.chunk ?? []).length > 0) {
-                const token: TokenRow = { room, token: page.end, segment: segment.segment, place };
-                await transaction.objectStore("tokens").put(token);
-            } else if (!page.end && place === segment.first) segment.whole = true;
+
+            if (page.end) await putToken(transaction, page.end, neighbour);
+            else await markBeginning(transaction, neighbour);
             for (const member of page.state ?? []) await this.#putMember(transaction, room, member);
-            await transaction.objectStore("segments").put({ ...segment, usedAt: this.#now() });
         });
     }
 
@@ -147,43 +127,25 @@ export class History {
     async readOlder(room: string, from: string, limit: number): Promise<Page | null> {
         await this.#writeDeferred(room);
         return runTransaction(this.#database, STORES, "readonly", async (transaction) => {
-            const start = await transaction.objectStore("tokens").get([room, from]);
-            if (!start) return null;
+            let row = await eventAfter(transaction, room, from);
             const chunk: Event[] = [];
-            let at: { segment: number; place: number } | null = start;
-            let end: string | undefined;
-            /** The number of events before `end`. */
-            let upToEnd = 0;
-            let whole = false;
-            while (at && chunk.length < CHUNK_MAX) {
-                const row: EventRow | undefined = await eventAt(transaction, room, at.segment, at.place - 1);
-                if (!row) {
-                    const segment: SegmentRow | undefined = await transaction
-                        .objectStore("segments")
-                        .get([room, at.segment]);
-                    const atFirst: boolean = segment !== undefined && segment.first === at.place;
-                    whole = atFirst && (segment?.whole ?? chunk.at(-1)?.type === "m.room.create");
-                    at = atFirst ? (segment?.before ?? null) : null;
-                    continue;
-                }
-                chunk.push(row.event);
-                at = { segment: at.segment, place: at.place - 1 };
-                // Responses end at a token of the server, so that both the server and this store can continue from
-                // there.
-                const token = await tokenAt(transaction, room, at);
-                if (token) {
-                    end = token;
-                    upToEnd = chunk.length;
-                    if (chunk.length >= limit) break;
-                }
+            let doubt = {};
+            // Responses end at a token of the server, so that both the server and this store can continue from there.
+            let page: Page | null = null;
+
+            while (row && chunk.length < CHUNK_MAX && (page?.chunk.length ?? 0) < limit) {
+                const older = await eventBefore(transaction, row);
+                if (!older && (await isBeginning(transaction, row))) page = { chunk, state: [], start: from, ...doubt };
+                if (!older) break;
+
+                if (row.previous === undefined) doubt = { [UNPROVEN]: true };
+                chunk.push(older.event);
+                const end = await tokenAt(transaction, room, older);
+                if (end) page = { chunk: [...chunk], state: [], start: from, end, ...doubt };
+                row = older;
             }
-            const state = await memberEvents(transaction, room, chunk);
-            // No `end` token: this is the beginning of the room.
-            if (whole) return { chunk, state, start: from };
-            // Without a token nothing could be loaded after these events, so they are omitted until the server was
-            // asked.
-            if (end === undefined || upToEnd === 0) return null;
-            return { chunk: chunk.slice(0, upToEnd), state, start: from, end };
+
+            return page && { ...page, state: await memberEvents(transaction, room, page.chunk) };
         });
     }
 
@@ -231,13 +193,32 @@ export class History {
         });
     }
 
-    async #putEvent(transaction: WriteTransaction, segment: SegmentRow, place: number, event: Event): Promise<void> {
-        const { room, segment: number } = segment;
-        const row: EventRow = { room, segment: number, place, id: event.event_id as string, event };
+    /** Stores an event, beside its neighbour if that is at this side of its segment. A known event stays where it is. */
+    async #put(transaction: WriteTransaction, room: string, event: Event, where: Placement): Promise<EventRow> {
+        const { neighbour, side, previous } = where;
+        const id = event.event_id as string;
+        const known = await eventById(transaction, room, id);
+        const segments = transaction.objectStore("segments");
+
+        let row: EventRow;
+        if (known) {
+            // A sync may be replayed from the journal, and must not undo a deletion.
+            row = { ...known, event: side === "first" ? event : known.event, ...(previous ? { previous } : {}) };
+        } else {
+            const beside = neighbour && (await segments.get([room, neighbour.segment]));
+            const segment = beside && beside[side] === neighbour.place ? beside : await newSegment(transaction, room);
+            const bytes = JSON.stringify(event).length + ROW_BYTES;
+
+            if (segment === beside) segment[side] += side === "last" ? 1 : -1;
+            await segments.put({ ...segment, bytes: segment.bytes + bytes, usedAt: this.#now() });
+            if (this.#bytes !== null) this.#bytes += bytes;
+            row = { room, segment: segment.segment, place: segment[side], id, event, previous };
+        }
+
         await transaction.objectStore("events").put(row);
-        const bytes = JSON.stringify(event).length + 100;
-        segment.bytes += bytes;
-        if (this.#bytes !== null) this.#bytes += bytes;
+        if (event.type === "m.room.redaction") await applyRedaction(transaction, room, event);
+
+        return row;
     }
 
     async #putMember(transaction: WriteTransaction, room: string, event: Event): Promise<void> {
@@ -277,8 +258,44 @@ function roomRange(room: string): IDBKeyRange {
     return IDBKeyRange.bound([room], [room, []]);
 }
 
-async function newestSegment(transaction: ReadTransaction, room: string): Promise<SegmentRow | null> {
-    return (await transaction.objectStore("segments").openCursor(roomRange(room), "prev"))?.value ?? null;
+async function newSegment(transaction: ReadTransaction, room: string): Promise<SegmentRow> {
+    const newest = await transaction.objectStore("segments").openCursor(roomRange(room), "prev");
+
+    return { room, segment: (newest?.value.segment ?? 0) + 1, first: 0, last: 0, before: null, bytes: 0, usedAt: 0 };
+}
+
+async function eventAfter(transaction: ReadTransaction, room: string, token: string): Promise<EventRow | undefined> {
+    const at = await transaction.objectStore("tokens").get([room, token]);
+
+    return at && eventAt(transaction, room, at.segment, at.place);
+}
+
+async function eventBefore(transaction: ReadTransaction, row: EventRow): Promise<EventRow | undefined> {
+    const { room, segment, place, previous } = row;
+    if (previous !== undefined) return previous === null ? undefined : eventById(transaction, room, previous);
+
+    const stored = await transaction.objectStore("segments").get([room, segment]);
+    const at = stored?.first === place ? stored.before : { segment, place };
+
+    return at ? eventAt(transaction, room, at.segment, at.place - 1) : undefined;
+}
+
+async function putToken(transaction: WriteTransaction, token: string, after: EventRow): Promise<void> {
+    const { room, segment, place } = after;
+
+    await transaction.objectStore("tokens").put({ room, token, segment, place } satisfies TokenRow);
+}
+
+async function markBeginning(transaction: WriteTransaction, { room, segment, place }: EventRow): Promise<void> {
+    const stored = await transaction.objectStore("segments").get([room, segment]);
+
+    if (stored?.first === place) await transaction.objectStore("segments").put({ ...stored, whole: true });
+}
+
+async function isBeginning(transaction: ReadTransaction, { room, segment, place, event }: EventRow): Promise<boolean> {
+    const stored = await transaction.objectStore("segments").get([room, segment]);
+
+    return event.type === "m.room.create" || (stored?.whole === true && stored.first === place);
 }
 
 function eventAt(

@@ -84,15 +84,6 @@ async function syncRequest(parts: OfflineDependencies, next: Fetch, asked: ApiRe
         if (!response.ok) return;
         const text = await response.clone().text();
         const body = JSON.parse(text) as SyncBody;
-        const joined = Object.entries(body.rooms?.join ?? {});
-        const many = joined.length > LARGE_SYNC_ROOMS;
-        for (const [room, part] of joined) {
-            if (!part.timeline) continue;
-            // Stored in order. The SDK does not have to wait for it.
-            if (many) history.deferLive(room, part.timeline);
-            else void history.addLive(room, part.timeline).catch(logged("offlineFetch"));
-        }
-        if (many) void writeInBackground(runtime, history);
         for (const room of Object.keys(body.rooms?.leave ?? {}))
             void history.deleteRoom(room).catch(logged("offlineFetch"));
         // The SDK stores the first sync response itself.
@@ -102,21 +93,6 @@ async function syncRequest(parts: OfflineDependencies, next: Fetch, asked: ApiRe
     });
 }
 
-/** The events of more rooms are written later, because that would block the page. */
-const LARGE_SYNC_ROOMS = 40;
-const WRITE_DELAY_MS = 12_000;
-const WRITE_PAUSE_MS = 80;
-const writing = new WeakSet<History>();
-
-/** Writes one room after the other, after startup. */
-async function writeInBackground(runtime: Runtime, history: History): Promise<void> {
-    if (writing.has(history)) return;
-    writing.add(history);
-    await pause(runtime, WRITE_DELAY_MS);
-    while (await history.writeNextDeferred()) await pause(runtime, WRITE_PAUSE_MS);
-    writing.delete(history);
-}
-
 /**
  * The previous sync token of each journal. A request with the next token shows that the SDK has processed the response.
  */
@@ -124,13 +100,7 @@ const previousSince = new WeakMap<SyncJournal, string>();
 
 interface SyncBody {
     next_batch?: string;
-    rooms?: {
-        join?: Record<
-            string,
-            { timeline?: { events?: Record<string, unknown>[]; limited?: boolean; prev_batch?: string } }
-        >;
-        leave?: Record<string, unknown>;
-    };
+    rooms?: { leave?: Record<string, unknown> };
 }
 
 async function messagesRequest(

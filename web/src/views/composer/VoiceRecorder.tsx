@@ -99,7 +99,7 @@ export default function VoiceRecorder({ timeline, onDone }: { timeline: Timeline
             null,
             null,
         );
-        timeline.jumpToEnd();
+        timeline.showOwnMessage();
     };
     useEffect(() => {
         if (live.ms > RECORDING_MAX_MS && !done && recorder.current) listen();

@@ -110,7 +110,7 @@ export function useComposer(timeline: Timeline, field: RefObject<HTMLTextAreaEle
             left.text = "";
         }
         tiles.set(tiles.getSnapshot().filter((tile) => !checked.some(({ id }) => id === tile.id)));
-        timeline.jumpToEnd();
+        timeline.showOwnMessage();
         try {
             const preview = previewCell.getSnapshot();
             if (left.files.length === 0)

@@ -41,7 +41,7 @@ export default function StickerPicker({ packs, place, onSent }: Props) {
         const reply = answered?.eventId ? { eventId: answered.eventId, sender: answered.sender.id } : null;
         void sendSticker(client, place, image, reply).catch(showError);
         if (reply) about.set(null);
-        client.timeline(place.roomId, place.threadId).jumpToEnd();
+        client.timeline(place.roomId, place.threadId).showOwnMessage();
         onSent();
     };
     const [first] = shown;

@@ -18,7 +18,10 @@ const STAFF_GROUPS = [
         title: "help.devices",
         ids: ["start", "shared-computer", "add-phone", "ringing", "reachable", "pair-computer", "keys", "lost-device"],
     },
-    { title: "shell.chats", ids: ["talking", "rooms", "photos", "tables", "urgent", "finding", "quiet", "privacy"] },
+    {
+        title: "shell.chats",
+        ids: ["talking", "catching-up", "rooms", "photos", "tables", "urgent", "finding", "quiet", "privacy"],
+    },
     { title: "help.calls", ids: ["calls", "group-calls", "meetings", "telephones"] },
     { title: "help.work", ids: ["swap-shift", "approvals", "approve"] },
 ] as const satisfies readonly Group[];

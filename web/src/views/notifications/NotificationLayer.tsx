@@ -1,12 +1,14 @@
 /** Notifies about new messages while the client is open: notification, sound, and badge. */
-import { useEffect } from "react";
+import { useEffect, useRef } from "react";
 import { watchForRestores } from "../../client/messages/restoreCheck.ts";
 import { serverNow } from "../../client/serverTime.ts";
 import { isQuiet, decideNotification, type IncomingMessage } from "../../model/notifications.ts";
 import { unreadConversations } from "../../model/roomSummary.ts";
+import type { Route } from "../../model/route.ts";
 import { toasts } from "../../design/Toasts.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { t } from "../../i18n/i18n.ts";
+import { logged } from "../../model/failureLog.ts";
 import { cleanName } from "../../model/names.ts";
 import { useClient } from "../ClientContext.ts";
 import { PREVIEW_LABELS } from "../rooms/previewLabels.ts";
@@ -20,9 +22,13 @@ import { usePush } from "./usePush.ts";
 
 const NOTICES_WITH_CARD = ["alert", "update", "help", "closure"];
 
+/** The latest notification of each room that this page has shown itself. */
+const ofThisPage = new Map<string, Notification>();
+
 export default function NotificationLayer() {
     useIncomingMessages();
     useBadge();
+    useClosingOfRead();
     useNotificationClicks();
     usePush();
     useRestoreCheck();
@@ -55,7 +61,7 @@ function useIncomingMessages(): void {
                 const decision = decideNotification(one, {
                     quiet: isQuiet(client.notificationSettings.getSnapshot().quiet, new Date(serverNow())),
                     focused,
-                    seen: focused && route.page === "chats" && route.room === one.roomId,
+                    seen: focused && isOnScreen(route, one),
                     preferences: device,
                 });
                 if (decision.tone) playSound(decision.tone);
@@ -97,9 +103,14 @@ function useNotificationClicks(): void {
     }, []);
 }
 
-function open({ roomId }: { roomId: string }): void {
+/** A reply is only seen in its thread. */
+function isOnScreen(route: Route, { roomId, threadId }: IncomingMessage): boolean {
+    return route.page === "chats" && route.room === roomId && (!threadId || route.thread === threadId);
+}
+
+function open({ roomId, threadId }: IncomingMessage): void {
     window.focus();
-    router.go({ page: "chats", room: roomId });
+    router.go({ page: "chats", room: roomId, ...(threadId ? { panel: "thread", thread: threadId } : {}) });
 }
 
 function textOf({ preview }: IncomingMessage): string {
@@ -131,6 +142,7 @@ function show(one: IncomingMessage, withText: boolean, silent: boolean): void {
     }
     try {
         const shown = new Notification(title, options);
+        ofThisPage.set(one.roomId, shown);
         shown.onclick = () => {
             shown.close();
             open(one);
@@ -148,4 +160,26 @@ function useBadge(): void {
     const urgent = rooms.some((room) => room.priority);
     useEffect(() => void setBadge(count, urgent), [count, urgent]);
     useEffect(() => () => void setBadge(0, false), []);
+}
+
+/** Closes the notifications of a room when it has been read, here or on another device. */
+function useClosingOfRead(): void {
+    const rooms = useStore(useClient().rooms);
+    const before = useRef<readonly string[]>([]);
+
+    useEffect(() => {
+        const unread = new Set(rooms.filter((room) => room.unread > 0).map((room) => room.id));
+        for (const tag of before.current.filter((id) => !unread.has(id))) {
+            ofThisPage.get(tag)?.close();
+            ofThisPage.delete(tag);
+            closeOfWorker(tag).catch(logged("notifications"));
+        }
+        before.current = [...unread];
+    }, [rooms]);
+}
+
+async function closeOfWorker(tag: string): Promise<void> {
+    const worker = await navigator.serviceWorker?.getRegistration();
+
+    for (const shown of (await worker?.getNotifications?.({ tag })) ?? []) shown.close();
 }

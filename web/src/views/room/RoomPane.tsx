@@ -8,7 +8,6 @@ import type { RoomSummary } from "../../model/roomSummary.ts";
 import { formatClassLifetime, formatLifetime } from "../../model/messageLifetime.ts";
 import { Button, IconButton } from "../../design/Button.tsx";
 import { Name } from "../../design/Name.tsx";
-import { toasts } from "../../design/Toasts.tsx";
 import { PHONE, useMedia } from "../../design/useMedia.ts";
 import { useStore } from "../../design/useStore.ts";
 import { language } from "../../i18n/i18n.ts";
@@ -102,17 +101,10 @@ function Back() {
 }
 
 function JoinedRoom({ room, panel, details, event }: { room: RoomSummary; event?: string } & OpenPanels) {
-    const t = useTranslation();
     const client = useClient();
     const hasSites = useStore(client.sites) !== null;
     const hasServiceMembers = !!client.sdk.getRoom(room.id)?.currentState.events.has("io.element.functional_members");
     const timeline = client.timeline(room.id);
-    useEffect(() => timeline.onRoomOpened(), [timeline]);
-    // The route can contain a message.
-    useEffect(() => {
-        if (event)
-            void timeline.jumpTo(event).then((found) => !found && toasts.show({ title: t("timeline.notFound") }));
-    }, [timeline, event, t]);
     return (
         <RoomIdContext value={room.id}>
             <main
@@ -146,7 +138,7 @@ function JoinedRoom({ room, panel, details, event }: { room: RoomSummary; event?
                         <KnockBanner roomId={room.id} count={room.knocks} />
                     </Suspense>
                 )}
-                <TimelineScroll timeline={timeline} room={room} />
+                <TimelineScroll timeline={timeline} room={room} event={event} />
                 <Composer room={room} timeline={timeline} />
             </main>
         </RoomIdContext>

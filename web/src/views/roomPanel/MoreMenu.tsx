@@ -24,6 +24,7 @@ export function MoreMenu({
     const client = useClient();
     const summary = useStore(client.rooms).find((one) => one.id === room.id);
     const marks = new RoomTags(client.sdk);
+    const hasUnread = !!summary && (summary.markedUnread || summary.unread + summary.mentions > 0);
     const act = (promise: Promise<void>): void => void promise.catch(showError);
     return (
         <Menu
@@ -53,9 +54,10 @@ export function MoreMenu({
                     onSelect: () => act(marks.setLowPriority(room.id, !summary?.lowPriority)),
                 },
                 {
-                    label: t(summary?.markedUnread ? "details.read" : "details.unread"),
+                    label: t(hasUnread ? "details.read" : "details.unread"),
                     icon: <MailOpen className="i" aria-hidden="true" />,
-                    onSelect: () => act(marks.setMarkedUnread(room.id, !summary?.markedUnread)),
+                    onSelect: () =>
+                        act(hasUnread ? client.reading.markRoomRead(room.id) : marks.setMarkedUnread(room.id, true)),
                 },
                 "line",
                 {

@@ -7,7 +7,6 @@ import type { MessageItem } from "../../model/timeline.ts";
 import { IconButton } from "../../design/Button.tsx";
 import { EmptyState } from "../../design/Empty.tsx";
 import { Name } from "../../design/Name.tsx";
-import { toasts } from "../../design/Toasts.tsx";
 import { PHONE, useMedia } from "../../design/useMedia.ts";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
@@ -16,6 +15,7 @@ import { showError } from "../showError.ts";
 import { router } from "../router.ts";
 import { MessageSummary } from "../timeline/MessageSummary.tsx";
 import { useMessage } from "../timeline/Quote.tsx";
+import { showMessage } from "../timeline/showMessage.ts";
 import type { Timeline } from "../../client/timeline/timeline.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 
@@ -55,7 +55,7 @@ function Pinned({ eventId, timeline }: { eventId: string; timeline: Timeline }) 
     };
     const show = (): void => {
         if (phone) router.go({ page: "chats", room: roomId, event: eventId });
-        else void timeline.jumpTo(eventId).then((found) => !found && toasts.show({ title: t("timeline.notFound") }));
+        else void showMessage(timeline, eventId);
     };
     const may = item ? client.messages.permissions(roomId, item).pin : false;
     return (

@@ -1,8 +1,8 @@
 /** A thread with its own message field. */
-import { useEffect } from "react";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
 import { Composer } from "../composer/Composer.tsx";
+import { router } from "../router.ts";
 import { RoomIdContext } from "../state/RoomIdContext.ts";
 import { TimelineScroll } from "../timeline/TimelineScroll.tsx";
 
@@ -11,11 +11,16 @@ export function ThreadPanel({ roomId, root }: { roomId: string; root: string }) 
     const rooms = useStore(client.rooms);
     const room = rooms.find((one) => one.id === roomId);
     const timeline = client.timeline(roomId, root);
-    useEffect(() => timeline.onRoomOpened(), [timeline]);
+    const route = useStore(router);
     if (!room) return null;
     return (
         <RoomIdContext value={roomId}>
-            <TimelineScroll timeline={timeline} room={room} thread />
+            <TimelineScroll
+                key={`list ${root}`}
+                timeline={timeline}
+                room={room}
+                event={route.page === "chats" ? route.event : undefined}
+            />
             <Composer key={root} room={room} timeline={timeline} />
         </RoomIdContext>
     );

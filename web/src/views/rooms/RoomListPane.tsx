@@ -2,7 +2,14 @@
 import { LayoutGrid, Search, SquarePen } from "lucide-react";
 import { Suspense, useDeferredValue, useMemo, useRef, useState } from "react";
 import { Virtualizer } from "virtua";
-import { filterRooms, sectionsOf, unreadConversations, type ListFilter } from "../../model/roomSummary.ts";
+import {
+    filterRooms,
+    sectionsOf,
+    formatCount,
+    unreadConversations,
+    unreadMentions,
+    type ListFilter,
+} from "../../model/roomSummary.ts";
 import { IconButton } from "../../design/Button.tsx";
 import { EmptyState } from "../../design/Empty.tsx";
 import { Button } from "../../design/Button.tsx";
@@ -36,6 +43,7 @@ const SpaceMenu = lazy(() =>
 );
 const DueReminders = lazy(() => import("../saved/DueReminders.tsx"));
 const ListResults = lazy(() => language.loadNamespace("rooms").then(() => import("../search/ListResults.tsx")));
+const MentionList = lazy(() => language.loadNamespace("messages").then(() => import("../mentions/MentionList.tsx")));
 const NewConversation = lazy(() => import("./NewConversation.tsx").then((file) => ({ default: file.NewConversation })));
 
 const FILTERS: readonly (readonly [ListFilter, TranslationKey])[] = [
@@ -76,6 +84,9 @@ export function RoomListPane({ current, filter, onFilter }: Props) {
     const rows = useMemo(() => sectionsOf(shown), [shown]);
     const scroller = useRef<HTMLDivElement>(null);
     const unread = unreadConversations(all);
+    const mentions = unreadMentions(all);
+    // Typing searches the chats, whatever the filter.
+    const listsMentions = filter === "mentions" && words.trim() === "";
     const rowMenu = useRowMenu();
 
     // On a phone, the list is the whole page.
@@ -145,15 +156,22 @@ export function RoomListPane({ current, filter, onFilter }: Props) {
                     >
                         {t(key)}
                         {value === "unread" && unread > 0 && <b>{unread}</b>}
+                        {value === "mentions" && mentions > 0 && <b>{formatCount(mentions)}</b>}
                     </button>
                 ))}
             </div>
             <ErrorBoundary of="layer">
                 <Suspense fallback={null}>{opened && <DueReminders />}</Suspense>
             </ErrorBoundary>
-            {shown.length > 0 && rows.length === shown.length && <h2 className="sec">{t("rooms.recent")}</h2>}
+            {!listsMentions && shown.length > 0 && rows.length === shown.length && (
+                <h2 className="sec">{t("rooms.recent")}</h2>
+            )}
             <div className="rscroll" ref={scroller} {...rowMenu.handlers}>
-                {shown.length > 0 ? (
+                {listsMentions ? (
+                    <ErrorBoundary of="line">
+                        <Suspense fallback={null}>{opened && <MentionList now={now} />}</Suspense>
+                    </ErrorBoundary>
+                ) : shown.length > 0 ? (
                     <Virtualizer as="ul" item="li" scrollRef={scroller} itemSize={56} data={rows}>
                         {(row) =>
                             row.row === "section" ? (

@@ -1,7 +1,7 @@
 /** A room in the list: name, last message, time, and unread messages. */
 import { AtSign, BellOff, Flag, OctagonAlert, TriangleAlert, UserPlus } from "lucide-react";
 import { memo } from "react";
-import { isUnread, type RoomSummary } from "../../model/roomSummary.ts";
+import { formatCount, isUnread, type RoomSummary } from "../../model/roomSummary.ts";
 import { listTime } from "../../model/time.ts";
 import { Button } from "../../design/Button.tsx";
 import { Name } from "../../design/Name.tsx";
@@ -80,17 +80,21 @@ function Badges({ room }: { room: RoomSummary }) {
             </span>
         );
     }
-    if (room.mentions > 0) {
+    const counted = t(room.isLowerBound ? "rooms.unreadAtLeast" : "rooms.unreadCount", { count: room.unread });
+    const showsCount = room.unread > room.mentions && !room.muted;
+    if (room.mentions > 0 || showsCount) {
         return (
-            <span className="badge" aria-label={t("rooms.mentionCount", { count: room.mentions })}>
-                <AtSign className="i badge-icon" aria-hidden="true" /> {room.mentions}
-            </span>
-        );
-    }
-    if (room.unread > 0 && !room.muted) {
-        return (
-            <span className="badge quiet" aria-label={t("rooms.unreadCount", { count: room.unread })}>
-                {room.unread > 999 ? "999+" : room.unread}
+            <span className="badges">
+                {room.mentions > 0 && (
+                    <span className="badge" aria-label={t("rooms.mentionCount", { count: room.mentions })}>
+                        <AtSign className="i badge-icon" aria-hidden="true" /> {room.mentions}
+                    </span>
+                )}
+                {showsCount && (
+                    <span className="badge quiet" aria-label={counted} title={room.isLowerBound ? counted : undefined}>
+                        {formatCount(room.unread, room.isLowerBound)}
+                    </span>
+                )}
             </span>
         );
     }

@@ -37,6 +37,7 @@ export default function RowMenuContent({
     useCloseOnBack(true, onClose);
     if (!room) return null;
     const marks = new RoomTags(client.sdk);
+    const hasUnread = room.markedUnread || room.unread + room.mentions > 0;
     const act = (promise: Promise<void>): void => {
         onClose();
         promise.catch(showError);
@@ -63,10 +64,16 @@ export default function RowMenuContent({
                         />
                         <Menu.Item
                             className="menu-item"
-                            onClick={() => act(marks.setMarkedUnread(room.id, !room.markedUnread))}
+                            onClick={() =>
+                                act(
+                                    hasUnread
+                                        ? client.reading.markRoomRead(room.id)
+                                        : marks.setMarkedUnread(room.id, true),
+                                )
+                            }
                         >
                             <MailOpen className="i" aria-hidden="true" />
-                            {t(room.markedUnread ? "details.read" : "details.unread")}
+                            {t(hasUnread ? "details.read" : "details.unread")}
                         </Menu.Item>
                         <Menu.Separator className="menu-line" />
                         {notificationChoices.map(({ label, checked, onSelect }) => (

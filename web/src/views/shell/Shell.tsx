@@ -166,7 +166,7 @@ export default function Shell() {
                             roomId={room}
                             panel={panel}
                             details={details}
-                            event={route.page === "chats" ? route.event : undefined}
+                            event={route.page === "chats" && route.panel !== "thread" ? route.event : undefined}
                         />
                     </Suspense>
                 </ErrorBoundary>

@@ -1,5 +1,5 @@
 /** The header of the room list: selects a space, and leads to more rooms. */
-import { ChevronDown, Compass, Plus, CheckCheck, MessageSquareText, NotebookPen } from "lucide-react";
+import { ChevronDown, Compass, Plus, CheckCheck, NotebookPen } from "lucide-react";
 import { Suspense, useState } from "react";
 import { Menu, type MenuItem } from "../../design/Menu.tsx";
 import { Name } from "../../design/Name.tsx";
@@ -17,8 +17,6 @@ import "./spaces.css";
 
 const NewSpace = lazy(() => import("./NewSpace.tsx").then((file) => ({ default: file.NewSpace })));
 
-const ThreadsDialog = lazy(() => import("./ThreadsDialog.tsx"));
-
 const SHOWN_MAX = 30;
 
 export function SpaceMenu() {
@@ -26,7 +24,6 @@ export function SpaceMenu() {
     const spaces = useSpaces();
     const chosen = useStore(spaceFilter);
     const [making, setMaking] = useState(false);
-    const [showsThreads, setShowsThreads] = useState(false);
     const client = useClient();
     const synced = useStore(client.synced);
     const current = spaces.find((one) => one.id === chosen);
@@ -59,11 +56,6 @@ export function SpaceMenu() {
         items.push(
             "line",
             {
-                label: t("messages.threads"),
-                icon: <MessageSquareText className="i" aria-hidden="true" />,
-                onSelect: () => setShowsThreads(true),
-            },
-            {
                 label: t("messages.notes"),
                 icon: <NotebookPen className="i" aria-hidden="true" />,
                 onSelect: () =>
@@ -90,9 +82,6 @@ export function SpaceMenu() {
                 align="start"
                 items={items}
             />
-            <Suspense fallback={null}>
-                {showsThreads && <ThreadsDialog onClose={() => setShowsThreads(false)} />}
-            </Suspense>
             {making && (
                 <Suspense fallback={null}>
                     <NewSpace onClose={() => setMaking(false)} />

@@ -7,6 +7,7 @@ import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { MessageSummary } from "./MessageSummary.tsx";
+import { showMessage } from "./showMessage.ts";
 
 export function useMessage(timeline: Timeline, eventId: string): MessageItem | null | undefined {
     const client = useClient();
@@ -14,7 +15,7 @@ export function useMessage(timeline: Timeline, eventId: string): MessageItem | n
     const [found, setFound] = useState<MessageItem | null | undefined>(undefined);
     useEffect(() => {
         let gone = false;
-        void client.messages.message(timeline.roomId, eventId, timeline).then((item) => !gone && setFound(item));
+        void client.messages.message(timeline.roomId, eventId).then((item) => !gone && setFound(item));
         return () => {
             gone = true;
         };
@@ -31,7 +32,7 @@ export function Quote({ eventId, timeline }: { eventId: string; timeline: Timeli
             type="button"
             className="quote ell"
             title={t("timeline.toQuoted")}
-            onClick={() => void timeline.jumpTo(eventId)}
+            onClick={() => void showMessage(timeline, eventId)}
         >
             {item ? (
                 <>

@@ -1,4 +1,6 @@
 /** The link to a thread, below its first message. */
+import { AtSign } from "lucide-react";
+import { formatCount } from "../../model/roomSummary.ts";
 import { serverNow } from "../../client/serverTime.ts";
 import type { ThreadSummary as Line } from "../../model/timeline.ts";
 import { listTime } from "../../model/time.ts";
@@ -18,6 +20,14 @@ export function ThreadLine({ roomId, root, thread }: { roomId: string; root: str
             </span>
             <b>{t("timeline.replies", { count: thread.count })}</b>{" "}
             {t("timeline.repliesLast", { time: listTime(thread.lastAt, serverNow(), language) })}
+            {!!thread.unread && (
+                <span className={thread.mentionsMe ? "badge" : "badge quiet"}>
+                    {thread.mentionsMe && (
+                        <AtSign className="i badge-icon" role="img" aria-label={t("timeline.mentionsYou")} />
+                    )}
+                    {t("timeline.unreadNumber", { count: thread.unread, number: formatCount(thread.unread) })}
+                </span>
+            )}
         </Link>
     );
 }

@@ -258,6 +258,20 @@ export const topics: StaffTopics = {
             "Regeln Ihrer Organisation können eine Nachricht anhalten, etwa wegen einer Kartennummer. Die Verantwortlichen sehen blockierte Versuche und Ihre Begründungen, aber nicht den Text. Andere Apps prüfen diese Regeln nicht.",
         ],
     },
+    "catching-up": {
+        title: "Verpasste Nachrichten nachlesen",
+        intro: "Jeder Chat zeigt, wie viele Nachrichten Sie noch nicht gelesen haben. Ein @ bedeutet, dass jemand Sie erwähnt hat.",
+        steps: [
+            "Öffnen Sie einen Chat. Er beginnt bei Ihrer ersten ungelesenen Nachricht.",
+            "Scrollen Sie beim Lesen nach unten. Mit {timeline.nextMention} und {timeline.nextChat} über dem Eingabefeld kommen Sie weiter.",
+            "Um nur zu sehen, was Sie betrifft, wählen Sie über der Chatliste {rooms.mentions} und dann eine Nachricht.",
+        ],
+        notes: [
+            "Eine Nachricht gilt als gelesen, sobald sie oder eine spätere auf Ihrem Bildschirm war. Antworten in einem Thread bleiben ungelesen, bis Sie den Thread öffnen.",
+            "Eine Zahl mit Pluszeichen, etwa 99+, bedeutet, dass es mehr sein können. Die älteren Nachrichten dieses Chats wurden nicht auf Erwähnungen geprüft.",
+            "Nach den Ferien können Sie im Menü {shell.chats} den Eintrag {messages.readAll} wählen.",
+        ],
+    },
     rooms: {
         title: "Einen Raum erstellen",
         intro: "Ein Raum ist ein Chat für ein Team oder ein Thema.",

@@ -253,6 +253,20 @@ export const topics: StaffTopics = {
             "Your organisation’s rules can stop a message, for example one with a card number. Records managers see blocked attempts and the reasons that you give, but not the text. Other apps don’t check these rules.",
         ],
     },
+    "catching-up": {
+        title: "Catch up after a break",
+        intro: "Each chat shows how many messages you haven’t read. An @ means that somebody has mentioned you.",
+        steps: [
+            "Open a chat. It begins at your first unread message.",
+            "Scroll down as you read. {timeline.nextMention} and {timeline.nextChat} above the message field take you further.",
+            "To see only what concerns you, select {rooms.mentions} above the list of chats, then a message.",
+        ],
+        notes: [
+            "A message counts as read once it, or a later one, has been on your screen. Replies in a thread stay unread until you open the thread.",
+            "A number with a plus, such as 99+, means that there may be more. The older messages of that chat haven’t been checked for mentions.",
+            "After a holiday, you can choose {messages.readAll} in the {shell.chats} menu.",
+        ],
+    },
     rooms: {
         title: "Create a room",
         intro: "A room is a chat for a team or a subject.",

@@ -257,6 +257,20 @@ export const topics: StaffTopics = {
             "Les règles de votre organisation peuvent bloquer un message, par exemple s’il contient un numéro de carte. Les responsables voient les tentatives bloquées et vos justifications, mais pas le texte. Les autres applications n’appliquent pas ces règles.",
         ],
     },
+    "catching-up": {
+        title: "Rattraper les messages après une absence",
+        intro: "Chaque discussion indique le nombre de messages que vous n’avez pas lus. Un @ signifie que quelqu’un vous a mentionné.",
+        steps: [
+            "Ouvrez une discussion. Elle s’ouvre à votre premier message non lu.",
+            "Faites défiler au fil de votre lecture. Pour continuer, utilisez {timeline.nextMention} et {timeline.nextChat} au-dessus du champ de saisie.",
+            "Pour ne voir que ce qui vous concerne, sélectionnez {rooms.mentions} au-dessus de la liste des discussions, puis un message.",
+        ],
+        notes: [
+            "Un message est considéré comme lu dès que lui-même ou un message plus récent s’est affiché à l’écran. Les réponses d’un fil restent non lues tant que vous n’ouvrez pas ce fil.",
+            "Un nombre suivi d’un plus, comme 99+, signifie qu’il peut y en avoir davantage. Les mentions n’ont pas été recherchées dans les messages plus anciens de cette discussion.",
+            "Au retour des vacances, vous pouvez choisir {messages.readAll} dans le menu {shell.chats}.",
+        ],
+    },
     rooms: {
         title: "Créer un salon",
         intro: "Un salon est une discussion consacrée à une équipe ou à un sujet.",

@@ -254,6 +254,20 @@ export const topics: StaffTopics = {
             "Le regole della tua organizzazione possono fermare un messaggio, ad esempio se contiene un numero di carta. I responsabili vedono i tentativi bloccati e le tue motivazioni, ma non il testo. Le altre app non applicano queste regole.",
         ],
     },
+    "catching-up": {
+        title: "Recuperare i messaggi dopo un’assenza",
+        intro: "Ogni chat indica quanti messaggi non hai ancora letto. Una @ significa che qualcuno ti ha menzionato.",
+        steps: [
+            "Apri una chat. Si apre al primo messaggio non letto.",
+            "Scorri verso il basso man mano che leggi. Per continuare, usa {timeline.nextMention} e {timeline.nextChat} sopra il campo del messaggio.",
+            "Per vedere solo ciò che ti riguarda, seleziona {rooms.mentions} sopra l’elenco delle chat, poi un messaggio.",
+        ],
+        notes: [
+            "Un messaggio risulta letto quando esso o uno successivo è comparso sul tuo schermo. Le risposte in un thread restano non lette finché non apri il thread.",
+            "Un numero con un più, come 99+, significa che potrebbero essercene altri. Nei messaggi più vecchi di quella chat non sono state cercate le menzioni.",
+            "Dopo le vacanze puoi scegliere {messages.readAll} nel menu {shell.chats}.",
+        ],
+    },
     rooms: {
         title: "Creare una stanza",
         intro: "Una stanza è una chat dedicata a un team o a un argomento.",
