@@ -34,12 +34,7 @@ export function becomeBrowser(url) {
         parts.promise = new Promise((resolve, reject) => Object.assign(parts, { resolve, reject }));
         return parts;
     };
-    const document = {
-        documentElement: { dataset: {} },
-        visibilityState: "visible",
-        addEventListener() {},
-        removeEventListener() {},
-    };
+    const document = Object.assign(new EventTarget(), { documentElement: { dataset: {} }, visibilityState: "visible" });
     Object.defineProperty(globalThis, "navigator", { value: { onLine: true }, configurable: true });
     Object.assign(globalThis, {
         location: new URL(url),

@@ -4,7 +4,13 @@ import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { build } from "vite";
 
-const PARTS = ["connect.ts", "client/client.ts", "client/session/session.ts", "client/keyring/passwords.ts"];
+const PARTS = [
+    "connect.ts",
+    "client/client.ts",
+    "client/session/session.ts",
+    "client/keyring/passwords.ts",
+    "client/history/mentions.ts",
+];
 
 /** Returns the URL of the module. `web` is the folder of the web client. */
 export async function bundle(web) {

@@ -1,15 +1,7 @@
 // One browser of the simulation, with the real client but without its views. It does what a person would do there.
-import { parentPort, workerData } from "node:worker_threads";
-import { becomeBrowser } from "./browserGlobals.mjs";
+import { loadPage, serve, sleep, until, untilSynced } from "./page.mjs";
 
 const QUIET_MS = 1_300;
-const PATIENCE_MS = Number(process.env.E2E_PATIENCE_MS ?? 90_000);
-const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
-
-becomeBrowser(workerData.url);
-if (!process.env.E2E_CONSOLE) for (const level of ["log", "debug", "info", "warn", "error"]) console[level] = () => {};
-// A browser only logs these.
-process.on("unhandledRejection", (error) => console.warn("unhandled", error));
 
 const traffic = { running: 0, at: 0, losesKeys: false };
 const { fetch } = globalThis;
@@ -21,20 +13,8 @@ globalThis.fetch = async (input, init) => {
     return fetch(input, init).finally(() => Object.assign(traffic, { running: traffic.running - 1, at: Date.now() }));
 };
 
-const web = await import(workerData.bundle);
-const continuity = web.connect();
-await continuity.start();
+const { web, open } = await loadPage();
 let client;
-
-async function until(what, check) {
-    const end = Date.now() + PATIENCE_MS;
-    for (;;) {
-        const found = await check();
-        if (found) return found;
-        if (Date.now() > end) throw new Error(`waited in vain: ${what}`);
-        await sleep(50);
-    }
-}
 
 /** Waits until the client has nothing left to do, as it has within a shift. */
 async function settle() {
@@ -43,15 +23,8 @@ async function settle() {
 }
 
 async function start(session) {
-    client = new web.AlphornClient(session, continuity, () => {});
-    if (session.fresh) await client.clearStores().then(() => web.markSessionStarted(session));
-    await client.open();
-    await client.start();
-    await until(
-        "the first sync",
-        () => client.sdk.getSyncState() === "SYNCING" && !client.sdk.getSyncStateData()?.fromCache,
-    );
-    await until("the state of the keys", () => client.security.getSnapshot().state !== "unknown");
+    client = await open(session);
+    await untilSynced(client);
 }
 
 const answerPrompts = (password) =>
@@ -62,7 +35,7 @@ async function read(roomId, since) {
     const timeline = client.timeline(roomId);
     const view = () => timeline.getSnapshot();
     await until("the history is loaded", async () => {
-        if (!view().hasOlder || view().items[0]?.at < since) return true;
+        if (!view().loading && (!view().hasOlder || view().items[0]?.at < since)) return true;
         await timeline.loadOlder();
     });
     return () =>
@@ -159,10 +132,4 @@ const commands = {
     },
 };
 
-parentPort.on("message", async ({ command, input, port }) => {
-    try {
-        port.postMessage({ result: await commands[command](input) });
-    } catch (error) {
-        port.postMessage({ error: `${command}: ${error.stack ?? error}` });
-    }
-});
+serve(commands);

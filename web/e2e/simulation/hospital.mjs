@@ -6,8 +6,8 @@ import { until } from "../harness.mjs";
 const ENCRYPTION = { type: "m.room.encryption", content: { algorithm: "m.megolm.v1.aes-sha2" } };
 
 export class Computer {
-    constructor(url, bundle) {
-        this.worker = new Worker(new URL("computer.mjs", import.meta.url), { workerData: { url, bundle } });
+    constructor(url, bundle, program = new URL("computer.mjs", import.meta.url)) {
+        this.worker = new Worker(program, { workerData: { url, bundle } });
         this.crashed = new Promise((_, reject) => this.worker.once("error", reject));
     }
 

@@ -45,7 +45,7 @@ const FOR_CONTRIBUTORS: [&str; 2] = ["docs/contributors/", "docs/decisions/"];
 const ALWAYS: [&str; 3] = ["format", "tidy", "scripts"];
 const FOR_RUST: [&str; 5] = ["nats", "clippy", "unit", "programs", "capabilities"];
 const FOR_MANUAL: [&str; 2] = ["nats", "capabilities"];
-const FOR_WEB: [&str; 3] = ["web", "programs", "web-e2e"];
+const FOR_WEB: [&str; 5] = ["nats", "web", "programs", "web-e2e", "catch-up"];
 
 /// Returns the files that differ from the branch's upstream, or from the last commit if it has none.
 pub(super) fn changed_files(checkout: &Checkout) -> Result<Vec<String>> {

@@ -126,6 +126,7 @@ pub(super) fn every() -> Vec<Step> {
         cargo("capabilities", true, &["test", "--workspace", "--locked", "--test=capabilities"]),
         step("journeys", true, Work::Web("journeys")),
         step("web-e2e", true, Work::Web("e2e")),
+        step("catch-up", true, Work::Shell("npm --prefix web run --silent catch-up")),
         cargo("drills", true, &["test", "--workspace", "--locked", "--test=drills", "--", "--skip=calls::"]),
         // It listens for gaps in real time, so nothing else runs meanwhile.
         cargo("call-drill", true, &["test", "--workspace", "--locked", "--test=drills", "calls::"]),
