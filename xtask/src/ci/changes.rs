@@ -105,7 +105,10 @@ mod tests {
     #[test]
     fn a_change_selects_the_steps_that_it_can_affect() {
         assert_eq!(names(&["README.md", "docs/decisions/index.md"]), ALWAYS);
-        assert_eq!(names(&["web/src/main.tsx", "docs/images/room.webp"]), [ALWAYS, FOR_WEB].concat());
+        assert_eq!(
+            names(&["web/src/main.tsx", "docs/images/room.webp"]),
+            [&ALWAYS[..], &FOR_WEB[..]].concat()
+        );
         let steps = selected(&["crates/federation/federation/src/rooms.rs", "docs/operate/sites/index.md"]);
         let capabilities = steps.iter().find(|step| step.name == "capabilities").unwrap();
         assert_eq!(capabilities.filters, ["federation::", MANUAL, GUARD]);
