@@ -22,8 +22,8 @@ function hasFittingUsername({ id, name }: Namesake): boolean {
 /**
  * The department of `person`, or null if only the user id is safe. `looks` gives texts that look alike the same value.
  *
- * People can change their name and department, but not their username. So whoever has taken the name of somebody whose
- * username fits it better is shown with the id.
+ * People can change their name and department, but not their username. So a user is shown with their id if their name
+ * matches another person's username better than their own.
  */
 export function distinguishingDepartment(
     person: Namesake,

@@ -1,6 +1,6 @@
 /** New sign-ins to the account: those on other devices that the person has not confirmed. Pure. */
 
-/** Ends the name of a device at a shared computer. It is only the claim of whoever has signed in. */
+/** Ends the name of a device at a shared computer. The device sets it itself, and nothing verifies it. */
 export const SHARED_MARK = " · shared";
 
 export interface SignIn {
