@@ -16,6 +16,8 @@ import { Ward } from "./ward.mjs";
 const ABSENCES = ["close", "sleep", "crash", "stay", "new device", "node", "sleep", "close"];
 const DEEDS_MAX = 45;
 const SCREEN_MESSAGES = 6;
+/** More than the first sync response after a return contains. */
+const NIGHT_MESSAGES = 15;
 
 const { values: options } = parseArgs({
     options: {
@@ -75,6 +77,36 @@ class Trial {
         await this.device.do("signIn", this.ward.reader);
         // With the dehydrated one.
         await this.ward.introduce(++this.#devices + 1);
+    }
+
+    /**
+     * Chance rarely produces this: a thread is among the last things that she has loaded, and gets a reply near the end of
+     * her absence. A client that loads this reply before it syncs may conclude that nothing lies in between.
+     */
+    async nightWithReply() {
+        const { ward, device } = this;
+        const roots = new Map();
+        for (const room of ward.rooms) {
+            roots.set(room, await ward.writePlainly(room));
+            await ward.writePlainly(room, roots.get(room));
+            await this.#show(room, MAIN);
+            await this.#checkScrolling(room, MAIN);
+        }
+
+        await this.#checkLists();
+        await device.do("close", { abruptly: false });
+        for (const room of ward.rooms) {
+            for (let count = 0; count < NIGHT_MESSAGES; count++) await ward.writePlainly(room);
+            await ward.writePlainly(room, roots.get(room));
+            await ward.writePlainly(room);
+        }
+
+        await device.do("open");
+        await this.#checkCounts();
+        for (const room of ward.rooms) {
+            await this.#show(room, MAIN);
+            await this.#checkScrolling(room, MAIN);
+        }
     }
 
     async round(absence) {
@@ -241,6 +273,7 @@ try {
     const trial = new Trial(ward);
     await ward.open();
     await trial.signIn();
+    await trial.nightWithReply();
 
     for (let round = 0; round < Number(options.rounds) && trial.faults.length < 10; round++) {
         const absence =

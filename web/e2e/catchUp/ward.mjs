@@ -63,6 +63,13 @@ export class Ward {
         );
     }
 
+    /** Like `write`, but its key is never late. Returns the id of the message. */
+    async writePlainly(room, scope = MAIN) {
+        await this.#say(room, "colleague", scope, (content) => this.#send(room, "m.room.message", content));
+
+        return room.messages.at(-1).id;
+    }
+
     reply(room) {
         const recent = room.shownIn(MAIN).slice(-30);
         const root = this.random() < 0.7 ? this.pick(room.threads.slice(-3)) : undefined;
