@@ -11,7 +11,7 @@ use alphorn_client_calls::Calls;
 use alphorn_cluster::{Trimmer, replicate_ephemeral};
 use alphorn_conferences::Conferences;
 use alphorn_config::{Environment, Schema, SectionType};
-use alphorn_engine::{DeleteBlob, Engine, budget::Rate, supervise};
+use alphorn_engine::{DeleteBlob, Engine, budget::Rate};
 use alphorn_evidence::start::EvidenceHandle;
 use alphorn_federation::start::Federation;
 use alphorn_host::control::Operations;
@@ -27,6 +27,7 @@ use alphorn_push::server::config::PushConfig;
 use alphorn_room_journal::Journal;
 use alphorn_self_drill::Drills;
 use alphorn_store::TableSet;
+use alphorn_worker::supervise;
 use axum::Router;
 use futures_util::FutureExt as _;
 use parking_lot::Mutex;
@@ -148,6 +149,7 @@ impl Features {
         alphorn_log_server::replica::add_check(node);
         alphorn_log_server::space::start(node).await;
         crate::doctor::add_checks(node);
+        alphorn_host::failing_workers::add_check(&node.checks);
         let checks = CheckList::start(node, Arc::new(alerts.clone()));
         Ok(Self {
             alerts,

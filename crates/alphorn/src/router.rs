@@ -8,7 +8,7 @@ use alphorn_client_media::LinkPreviews;
 use alphorn_client_sync::Connections;
 use alphorn_cluster::Members;
 use alphorn_config::{Config, PeopleDirectory, RegistrationMode};
-use alphorn_engine::{budget::Rate, supervise};
+use alphorn_engine::budget::Rate;
 use alphorn_federation::config::FederationConfig;
 use alphorn_federation::start::with_compression;
 use alphorn_host::metrics::http::{observe_request, with_metrics};
@@ -104,10 +104,7 @@ fn client_routes(node: &Node, app: &App) -> anyhow::Result<Router<App>> {
             SlidingSyncConnections { connections: connections.clone(), engine: node.engine.clone() };
         tokio::spawn(alphorn_cluster::replicate_connections(cluster, connections));
     }
-    let (sweeping, media) = (app.clone(), Arc::clone(&node.media));
-    tokio::spawn(supervise("unused files", move || {
-        alphorn_client_media::collect_garbage_regularly(sweeping.clone(), Arc::clone(&media))
-    }));
+    tokio::spawn(alphorn_client_media::collect_garbage_regularly(app.clone(), Arc::clone(&node.media)));
     if node.config.compatibility.self_destructing_messages {
         node.start_on_one_node("self-destruction", alphorn_client_rooms::redact_expired_messages);
     }

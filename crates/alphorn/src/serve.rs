@@ -10,7 +10,7 @@ use alphorn_client_calls::Calls;
 use alphorn_cluster::{Members, repair_when_damaged, report_positions};
 use alphorn_config::network::{InvalidNetwork, Network, parse_network};
 use alphorn_config::{Config, Environment, Loaded};
-use alphorn_engine::{Engine, report_panics, supervise};
+use alphorn_engine::{Engine, report_panics};
 use alphorn_federation::config::site_listeners;
 use alphorn_federation::start::Federation;
 use alphorn_host::backend::{Backend, WriterHandle};
@@ -35,6 +35,7 @@ use alphorn_monitoring::health::HealthState;
 use alphorn_monitoring::health::self_check::{Condition, SelfCheck};
 use alphorn_monitoring::monitor::Monitor;
 use alphorn_setup::StopSignals;
+use alphorn_worker::{activity, clock, supervise};
 use anyhow::Context as _;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::watch;
@@ -48,6 +49,8 @@ use crate::{features::Features, optional_resources::without_not_found, router};
 const BLOCKING_THREADS: usize = 24;
 /// How often certificates are checked for changes and expiry.
 const CERTIFICATE_CHECK_INTERVAL: Duration = Duration::from_secs(60);
+/// How long a server that stops waits for the rounds of its workers.
+const ROUNDS_STOP_PATIENCE: Duration = Duration::from_secs(1);
 /// When the watchdog checks again after a failure.
 const WATCHDOG_RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -175,7 +178,7 @@ async fn serve(
     // A node with a quarantined store serves no clients that would have to move to another node.
     let leave = (members.is_some() && exit != Exit::RebuildStore).then_some(&leave);
     stop_serving(config, &server, features.calls.clone(), leave, &stop).await;
-    tokio::join!(monitor.stop(), features.evidence.stop());
+    tokio::join!(monitor.stop(), features.evidence.stop(), activity::stop(ROUNDS_STOP_PATIENCE));
     socket::unbind(folder);
     tracing::info!("stopped");
     Ok((backend.into_writer(), exit))
@@ -411,12 +414,12 @@ async fn store_quarantined(watch: Option<JoinHandle<bool>>) {
 
 /// Waits for the signal to stop, and keeps certificates up to date.
 async fn wait_for_stop(signals: &mut Signals, prepared: &ServerIdentity) {
-    let mut check = tokio::time::interval(CERTIFICATE_CHECK_INTERVAL);
     loop {
+        refresh(&prepared.certificates);
         tokio::select! {
             () = signals.stop.received() => return,
-            _ = signals.hang_up.recv() => refresh(&prepared.certificates),
-            _ = check.tick() => refresh(&prepared.certificates),
+            _ = signals.hang_up.recv() => {}
+            () = clock::sleep(CERTIFICATE_CHECK_INTERVAL) => {}
         }
     }
 }

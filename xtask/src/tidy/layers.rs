@@ -28,8 +28,10 @@ const CORE: &[&str] = &[
     "alphorn-media",
     "alphorn-store",
     "alphorn-texts",
+    "alphorn-worker",
 ];
-const BELOW_ENGINE: &[&str] = &[MODEL, "alphorn-domain", "alphorn-log", "alphorn-store", "alphorn-media"];
+const BELOW_ENGINE: &[&str] =
+    &[MODEL, "alphorn-domain", "alphorn-log", "alphorn-store", "alphorn-media", "alphorn-worker"];
 /// Stands for all packages in `crates`.
 const ALL: &[&str] = &["*"];
 
@@ -74,6 +76,11 @@ const LAYERS: &[Layer] = &[
     },
     Layer {
         package: "alphorn-media",
+        may_use: &[&[MODEL]],
+        never: &[HTTP, DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
+    },
+    Layer {
+        package: "alphorn-worker",
         may_use: &[&[MODEL]],
         never: &[HTTP, DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
     },
@@ -126,6 +133,7 @@ const LAYERS: &[Layer] = &[
             "alphorn-engine",
             "alphorn-http",
             "alphorn-store",
+            "alphorn-worker",
             MODEL,
         ]],
         never: &[DATABASE, CLIENT_API_TYPES, ANY_ERROR],
@@ -290,6 +298,7 @@ const LAYERS: &[Layer] = &[
         &[CORE, &["alphorn-admin", "alphorn-backup", "alphorn-cluster", "alphorn-log", "alphorn-log-server"]],
     ),
     Layer { package: "alphorn", may_use: &[ALL], never: &[] },
+    Layer { package: "alphorn-moving-clock", may_use: &[&[MODEL, "alphorn", "alphorn-worker"]], never: &[] },
     Layer { package: "alphorn-next-release", may_use: &[&[MODEL, "alphorn"]], never: &[] },
     Layer { package: "alphorn-nats-server", may_use: &[], never: &[RUNTIME, HTTP, ANY_ERROR] },
     Layer { package: "alphorn-tests", may_use: &[ALL, &["alphorn-nats-server"]], never: &[] },

@@ -4,8 +4,7 @@ use std::sync::Arc;
 
 use alphorn_alerts::follower::{Trigger, follow};
 use alphorn_alerts::part::Part;
-use alphorn_alerts::service::{Alerts, Changes, changes};
-use alphorn_engine::supervise;
+use alphorn_alerts::service::{Alerts, Changes};
 use alphorn_host::node::Node;
 use alphorn_host::node::after_unmute;
 use alphorn_http::ApiBuilder;
@@ -33,7 +32,7 @@ pub fn start(node: &Node, alerts: &Alerts) -> Box<dyn Part> {
 
     Box::new(Sources {
         port,
-        signals: changes(&node.engine, |fact| match fact {
+        signals: node.engine.changes(|fact| match fact {
             Fact::Source(
                 SourceFact::Called {}
                 | SourceFact::RequestRefused(_)
@@ -43,11 +42,11 @@ pub fn start(node: &Node, alerts: &Alerts) -> Box<dyn Part> {
             ) => false,
             other => matches!(other, Fact::Source(_)),
         }),
-        warnings: changes(&node.engine, |fact| matches!(fact, Fact::Cap(_))),
-        feeds: changes(&node.engine, |fact| {
-            matches!(fact, Fact::Cap(CapFact::Saved(..) | CapFact::Deleted {}))
-        }),
-        webhooks: changes(&node.engine, |fact| {
+        warnings: node.engine.changes(|fact| matches!(fact, Fact::Cap(_))),
+        feeds: node
+            .engine
+            .changes(|fact| matches!(fact, Fact::Cap(CapFact::Saved(..) | CapFact::Deleted {}))),
+        webhooks: node.engine.changes(|fact| {
             matches!(fact, Fact::Webhook(WebhookFact::Saved { .. } | WebhookFact::Deleted(_)))
         }),
     })
@@ -68,15 +67,13 @@ impl Part for Sources {
         Box::pin(async move {
             let started = alerts.engine.now_ms();
             let signals = || raising::process(alerts, started);
-            let webhooks = || sending::send_all(alerts, self.webhooks.clone());
             let warnings = || cap::progress::process(alerts);
-            let feeds = || cap::feeds::poll_all(alerts, self.feeds.clone());
 
             tokio::join!(
-                supervise("alert sources", || follow(alerts, Trigger::On(&self.signals), signals)),
-                supervise("alert webhooks", || follow(alerts, Trigger::AlertFacts, webhooks)),
-                supervise("CAP warnings", || follow(alerts, Trigger::On(&self.warnings), warnings)),
-                supervise("CAP feeds", || follow(alerts, Trigger::On(&self.warnings), feeds))
+                follow(alerts, "alert sources", Trigger::On(&self.signals), signals),
+                sending::send_all(alerts, &self.webhooks),
+                follow(alerts, "CAP warnings", Trigger::On(&self.warnings), warnings),
+                cap::feeds::poll_all(alerts, &self.feeds)
             );
         })
     }

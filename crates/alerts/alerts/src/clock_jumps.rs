@@ -1,10 +1,9 @@
 //! A clock that is set, rightly or wrongly, must not end an alert. The monotonic clock reveals the jump, and the lifetimes of the
 //! open alerts begin again.
 
-use std::time::Instant;
-
 use alphorn_alert_tables::prelude::*;
 use alphorn_model::{Aggregate, Fact, Refusal, fact::AlertFact, feature_level};
+use alphorn_worker::clock::Instant;
 
 use crate::service::Alerts;
 

@@ -30,11 +30,13 @@ trait Carrier: Send + Sync {
 
 /// Works off the outbox of a channel until the future is dropped.
 pub(crate) async fn run(alerts: &Alerts, channel: Channel) {
-    let carrier: Box<dyn Carrier> = match channel {
-        Channel::Chat => Box::new(chat::Rooms),
-        Channel::Email | Channel::Sms => Box::new(lanes::Lanes::new(alerts.settings.route(channel))),
-        Channel::Voice => Box::new(calls::Calls::default()),
+    let lanes = || Box::new(lanes::Lanes::new(alerts.settings.route(channel)));
+    let (name, carrier): (_, Box<dyn Carrier>) = match channel {
+        Channel::Chat => ("alerts by chat", Box::new(chat::Rooms)),
+        Channel::Email => ("alerts by e-mail", lanes()),
+        Channel::Sms => ("alerts by SMS", lanes()),
+        Channel::Voice => ("alerts by phone", Box::new(calls::Calls::default())),
     };
     let outbox = Outbox { alerts: alerts.clone(), channel };
-    follow(alerts, Trigger::AlertFacts, || carrier.carry(&outbox)).await;
+    follow(alerts, name, Trigger::AlertFacts, || carrier.carry(&outbox)).await;
 }

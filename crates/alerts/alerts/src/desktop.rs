@@ -24,8 +24,10 @@ use alphorn_model::{
     fact::{AccountFact, AlertProgressFact, AlertSetupFact},
     place::PLACE_PREFIX,
 };
-use tokio::{sync::mpsc, time::sleep};
+use alphorn_worker::{NextRound, Outcome, Worker};
+use tokio::sync::mpsc;
 
+use crate::follower::{Trigger, worker};
 use crate::{
     desktop_hub::{Contact, DesktopStatus},
     queries::Queries as _,
@@ -33,7 +35,6 @@ use crate::{
 };
 
 const OPEN_ALERTS_MAX: usize = 1_000;
-const ROUND_PAUSE: Duration = Duration::from_millis(100);
 const SHARE_INTERVAL: Duration = Duration::from_secs(2);
 const CONTACTS_PER_MESSAGE: usize = 2_000;
 const NAMED_PLACES_MAX: usize = 10;
@@ -96,43 +97,34 @@ pub(crate) fn start(node: &Node, alerts: &Alerts) {
 
 /// Wakes the recipients of each alert that begins, takes a step, is updated, has enough people, or ends.
 async fn announce_alerts(alerts: &Alerts) {
-    let (mut facts, mut journal) =
-        (alerts.alert_facts.clone(), alerts.engine.fallback().map(|journal| journal.changes()));
-    let mut known = HashSet::new();
-    loop {
-        let before = known.clone();
-        let read = alerts.read(move |reader| {
-            let open = reader.alerts(true, Position::END, OPEN_ALERTS_MAX)?.into_iter();
-            let open: HashSet<_> = open
-                .map(|alert| (alert.id, alert.steps_at.len() + alert.updates.len(), alert.filled))
-                .collect();
-            let changed: HashSet<_> = open.symmetric_difference(&before).map(|(id, ..)| id).collect();
-            let owners =
-                changed.into_iter().map(|id| reader.recipient_ids(id)).collect::<Result<Vec<_>, _>>()?;
-            Ok((open, owners))
-        });
-        let Ok((open, owners)) = read
-            .await
-            .inspect_err(|error| tracing::warn!(%error, "could not notify desktop programs, retrying"))
-        else {
-            sleep(Duration::from_secs(1)).await;
-            continue;
-        };
-        known = open;
-        owners.iter().flatten().for_each(|owner| alerts.desktops.wake(owner));
-        sleep(ROUND_PAUSE).await;
-        tokio::select! {
-            _ = facts.changed() => {}
-            Some(()) = async { journal.as_mut()?.changed().await.ok() } => {}
-        }
-    }
+    let worker = worker(alerts, "desktop programs", Trigger::AlertFacts);
+    worker
+        .run_with((alerts, HashSet::new()), |(alerts, known)| Box::pin(announce_changes(alerts, known)))
+        .await;
+}
+
+/// `known` has the open alerts, each with its number of steps and updates, and whether it has enough people.
+async fn announce_changes(alerts: &Alerts, known: &mut HashSet<(String, usize, bool)>) -> Outcome {
+    let before = known.clone();
+    let read = alerts.read(move |reader| {
+        let open = reader.alerts(true, Position::END, OPEN_ALERTS_MAX)?.into_iter();
+        let open: HashSet<_> =
+            open.map(|alert| (alert.id, alert.steps_at.len() + alert.updates.len(), alert.filled)).collect();
+        let changed: HashSet<_> = open.symmetric_difference(&before).map(|(id, ..)| id).collect();
+        let owners = changed.into_iter().map(|id| reader.recipient_ids(id)).collect::<Result<Vec<_>, _>>()?;
+        Ok((open, owners))
+    });
+    let (open, owners) = read.await?;
+
+    *known = open;
+    owners.iter().flatten().for_each(|owner| alerts.desktops.wake(owner));
+    Ok(NextRound::OnTrigger)
 }
 
 /// Tells the other nodes who is connected, and tells the programs if this node has lost the others.
 async fn share_contacts(alerts: &Alerts, sender: mpsc::Sender<Vec<(String, bool)>>) {
     let (hub, engine) = (&alerts.desktops, alerts.engine.without_fallback());
-    loop {
-        sleep(SHARE_INTERVAL).await;
+    let round = || async {
         let contacts = std::mem::take(&mut *hub.unshared.lock()).into_iter();
         let contacts = Vec::from_iter(contacts.map(|(hash, status)| match status {
             DesktopStatus::NoScreen => (hash + NO_SCREEN_MARK, false),
@@ -147,7 +139,9 @@ async fn share_contacts(alerts: &Alerts, sender: mpsc::Sender<Vec<(String, bool)
         if hub.is_cut_off.swap(is_cut_off, Relaxed) != is_cut_off {
             hub.wake_all();
         }
-    }
+        Ok(NextRound::After(SHARE_INTERVAL))
+    };
+    Worker::new("contacts of desktop programs").first_after(SHARE_INTERVAL).run(round).await;
 }
 
 async fn check_places(alerts: Alerts) -> Result<Vec<Finding>, Refusal> {

@@ -8,6 +8,7 @@ use alphorn_alert_tables::prelude::*;
 use alphorn_engine::{Engine, ReadError};
 use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs, alert::Channel, fact::AlertProgressFact};
 use alphorn_store::Reader;
+use alphorn_worker::{NextRound, Worker};
 use serde_json::json;
 
 use crate::queries::ProviderHealth;
@@ -138,18 +139,15 @@ pub(crate) async fn watch(alerts: &Alerts) {
     let mut watchers = Vec::new();
     for channel in CHANNELS {
         for provider in &alerts.settings.route(channel).providers {
-            watchers.push(async move {
-                loop {
-                    tokio::time::sleep(WATCH_INTERVAL).await;
-                    if let Err(error) = Box::pin(test_if_due(alerts, channel, &**provider)).await {
-                        tracing::warn!(%error, "could not check a provider of alerts");
-                    }
-                }
-            });
+            watchers.push(Worker::new("alert providers").first_after(WATCH_INTERVAL).run(
+                move || async move {
+                    test_if_due(alerts, channel, &**provider).await?;
+                    Ok(NextRound::Every(WATCH_INTERVAL))
+                },
+            ));
         }
     }
-    let _never: Vec<()> = futures_util::future::join_all(watchers).await;
-    std::future::pending::<()>().await;
+    futures_util::future::join_all(watchers).await;
 }
 
 /// Tests the connection to a phone system. That it responds does not clear failed calls: only a phone that rings does. If it does
@@ -168,6 +166,10 @@ pub(crate) async fn check_phone_system(alerts: &Alerts, system: &dyn Provider) -
 }
 
 async fn test_if_due(alerts: &Alerts, channel: Channel, provider: &dyn Provider) -> Result<(), Refusal> {
+    if !provider.is_set_up() {
+        return Ok(());
+    }
+
     let (name, now) = (provider.name().to_owned(), alerts.engine.now_ms());
     let read = alerts.read(move |reader| {
         Ok((reader.provider_health(channel, &name, now)?, !reader.alert_role_holders("", 1)?.is_empty()))
@@ -182,8 +184,7 @@ async fn test_if_due(alerts: &Alerts, channel: Channel, provider: &dyn Provider)
         (Some(_), Some(_)) => RETEST_INTERVAL_MS,
         (Some(_), None) => RECONNECT_INTERVAL_MS,
     };
-    if !is_in_use || !provider.is_set_up() || health.checked_at.is_some_and(|at| now.abs_diff(at) < interval)
-    {
+    if !is_in_use || health.checked_at.is_some_and(|at| now.abs_diff(at) < interval) {
         return Ok(());
     }
     if channel == Channel::Voice {

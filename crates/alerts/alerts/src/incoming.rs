@@ -12,14 +12,15 @@ use alphorn_alert_channels::{
     phone_numbers::{AllowedNumbers, parse_number},
     voice::{Line, SipSettings},
 };
-use alphorn_engine::supervise;
 use alphorn_host::{
     checks::Check,
     doctor::Finding,
     node::{Node, after_unmute},
 };
 use alphorn_model::{DAY_MS, Refusal, TimestampMs, text::shorten};
+use alphorn_model::{Fact, fact::AdministrationFact};
 use alphorn_sip::IncomingCall;
+use alphorn_worker::{NextRound, Worker};
 use parking_lot::Mutex;
 use tokio::{
     sync::Semaphore,
@@ -73,17 +74,20 @@ pub(crate) fn start(node: &Node, alerts: &Alerts) {
 
     let check = Check::often("incoming calls", "operate/runbooks/phone-system.md").local();
     node.checks.add(check, &switchboard, async |switchboard| Ok(switchboard.findings()));
-    tokio::spawn(after_unmute(supervise("incoming calls", move || Arc::clone(&switchboard).run())));
+    tokio::spawn(after_unmute(switchboard.run()));
 }
 
 impl Switchboard {
     async fn run(self: Arc<Self>) {
-        loop {
+        let is_setting =
+            |fact: &Fact| matches!(fact, Fact::Administration(AdministrationFact::SettingsChanged { .. }));
+        let worker = Worker::new("incoming calls")
+            .waits_for_others()
+            .on_change(&self.alerts.engine.changes(is_setting));
+
+        let round = || async {
             *self.error.lock() = None;
-            let Some(line) = self.line() else {
-                sleep(LISTEN_INTERVAL).await;
-                continue;
-            };
+            let Some(line) = self.line() else { return Ok(NextRound::OnTrigger) };
 
             let accept = async {
                 loop {
@@ -98,7 +102,9 @@ impl Switchboard {
                 () = self.stay_reachable(&line) => {}
                 () = accept => {}
             }
-        }
+            Ok(NextRound::Now)
+        };
+        worker.run(round).await;
     }
 
     /// A trunk with a fixed port has to respond to the system's tests, even if it takes no calls.

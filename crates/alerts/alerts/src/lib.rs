@@ -66,8 +66,8 @@ mod tests;
 pub mod texts;
 mod updates;
 
-use alphorn_engine::supervise;
 use alphorn_model::alert::Channel;
+use alphorn_worker::supervise;
 use futures_util::future::join_all;
 
 pub use access::officers;
@@ -96,11 +96,11 @@ pub async fn run_sender(alerts: Alerts) {
     let alerts = &alerts;
     let send = |channel| delivery::run(alerts, channel);
     tokio::join!(
-        supervise("alert timers", || follow(alerts, Trigger::AlertFacts, || chaser::fire_timers(alerts))),
-        supervise("alert e-mail", || send(Channel::Email)),
-        supervise("check-ins", || follow(alerts, Trigger::AlertFacts, || check_ins::alert_officers(alerts))),
-        supervise("alert SMS", || send(Channel::Sms)),
-        supervise("alert calls", || send(Channel::Voice)),
+        follow(alerts, "alert timers", Trigger::AlertFacts, || chaser::fire_timers(alerts)),
+        send(Channel::Email),
+        follow(alerts, "check-ins", Trigger::AlertFacts, || check_ins::alert_officers(alerts)),
+        send(Channel::Sms),
+        send(Channel::Voice),
     );
 }
 
@@ -108,20 +108,18 @@ pub async fn run_sender(alerts: Alerts) {
 pub async fn run(mut alerts: Alerts, parts: part::Parts) {
     alerts.engine = alerts.engine.without_fallback();
     let alerts = &alerts;
-    follower::catch_up(alerts).await;
+    alerts.engine.catch_up("alerts").await;
     let _lease = alerts.sender.hold_lease();
     tokio::join!(
-        supervise("alert chat", || delivery::run(alerts, Channel::Chat)),
-        supervise("standard templates", || standard::renew(alerts)),
-        supervise("alert replies", || follow(alerts, Trigger::AnyRecord, || replies::process(alerts))),
-        supervise("alert providers", || health::watch(alerts)),
-        supervise("test alerts", || test_alerts::send_regularly(alerts)),
-        supervise("rehearsals", || follow(alerts, Trigger::AlertFacts, || rehearsal::record_results(alerts))),
+        delivery::run(alerts, Channel::Chat),
+        standard::renew(alerts),
+        follow(alerts, "alert replies", Trigger::AnyRecord, || replies::process(alerts)),
+        health::watch(alerts),
+        test_alerts::send_regularly(alerts),
+        follow(alerts, "rehearsals", Trigger::AlertFacts, || rehearsal::record_results(alerts)),
         supervise("alerts to sites", || sites::run(alerts)),
-        supervise("ending sessions", || sessions::watch(alerts)),
-        supervise("alert rooms", || follow(alerts, Trigger::On(&alerts.role_changes), || rooms::prepare(
-            alerts
-        ))),
+        sessions::watch(alerts),
+        follow(alerts, "alert rooms", Trigger::On(&alerts.role_changes), || rooms::prepare(alerts)),
         join_all(parts.iter().map(|part| part.follow(alerts))),
     );
 }

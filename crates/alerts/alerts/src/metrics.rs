@@ -8,6 +8,7 @@ use alphorn_host::metrics::label;
 use alphorn_host::node::Node;
 use alphorn_model::Fact;
 use alphorn_model::fact::AlertProgressFact;
+use alphorn_worker::{NextRound, Worker};
 use parking_lot::Mutex;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
@@ -17,7 +18,9 @@ use serde::Serialize;
 
 use crate::{Alerts, ChannelList};
 
-const INTERVAL: Duration = Duration::from_secs(5);
+/// The metrics are read again after a change, and otherwise rarely.
+const CHANGE_DELAY: Duration = Duration::from_secs(5);
+const INTERVAL: Duration = Duration::from_secs(60);
 
 type Labels = Vec<(&'static str, String)>;
 
@@ -102,11 +105,14 @@ pub(crate) fn observe(node: &Node, alerts: Alerts) {
     let reported = Arc::clone(&metrics);
     node.metrics.collect(move |registry| reported.register(registry));
     tokio::spawn(async move {
-        loop {
-            if let Ok(list) = alerts.channel_list().await {
-                *metrics.list.lock() = list;
-            }
-            tokio::time::sleep(INTERVAL).await;
-        }
+        let round = || async {
+            let list = alerts.channel_list().await?;
+            *metrics.list.lock() = list;
+            Ok(NextRound::Every(INTERVAL))
+        };
+        Worker::new("metrics of alerts")
+            .on(|| alerts.engine.after_next_record(CHANGE_DELAY))
+            .run(round)
+            .await;
     });
 }

@@ -1,6 +1,5 @@
 //! The alert service: what its endpoints and followers share.
 
-use std::time::Instant;
 use std::{
     net::Ipv4Addr,
     sync::{Arc, OnceLock, Weak, atomic::AtomicU64},
@@ -18,6 +17,7 @@ use alphorn_model::{
     fact::{AlertProgressFact, AlertSetupFact, LogFact, WebhookFact},
 };
 use alphorn_store::Reader;
+use alphorn_worker::clock::Instant;
 use tokio::sync::{Mutex, watch};
 
 use crate::{conferences::ConferenceHooks, desktop_hub::Hub, link::LinkKey};
@@ -93,17 +93,6 @@ struct Neighbours {
 /// Changes whenever a certain kind of fact is applied.
 pub type Changes = watch::Receiver<()>;
 
-/// Watches a kind of fact, for as long as the engine runs.
-pub fn changes(engine: &Engine, is_trigger: fn(&Fact) -> bool) -> Changes {
-    let (sender, receiver) = watch::channel(());
-    engine.notifier().add_record_hook(move |record| {
-        if record.facts.iter().any(is_trigger) {
-            sender.send_replace(());
-        }
-    });
-    receiver
-}
-
 impl Alerts {
     /// Creates the service.
     ///
@@ -113,18 +102,16 @@ impl Alerts {
         let user = UserId::parse(format!("@{SERVICE_LOCALPART}:{}", engine.server_name()))
             .map_err(|_| Refusal::invalid_param("the server name is too long for alerts"))?;
         Ok(Self {
-            alert_facts: changes(&engine, |fact| {
+            alert_facts: engine.changes(|fact| {
                 matches!(
                     fact,
                     Fact::Alert(_) | Fact::AlertProgress(_) | Fact::Webhook(WebhookFact::TestRequested(_))
                 )
             }),
-            role_changes: changes(&engine, |fact| {
-                matches!(fact, Fact::AlertSetup(AlertSetupFact::RolesChanged { .. }))
-            }),
-            level_changes: changes(&engine, |fact| {
-                matches!(fact, Fact::Log(LogFact::FeatureLevelRaised { .. }))
-            }),
+            role_changes: engine
+                .changes(|fact| matches!(fact, Fact::AlertSetup(AlertSetupFact::RolesChanged { .. }))),
+            level_changes: engine
+                .changes(|fact| matches!(fact, Fact::Log(LogFact::FeatureLevelRaised { .. }))),
             reply_locks: Arc::new(std::array::from_fn(|_| Mutex::default())),
             callback_refused_on: Arc::default(),
             last_time: Arc::new((Instant::now(), engine.now_ms()).into()),

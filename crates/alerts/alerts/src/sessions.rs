@@ -7,6 +7,7 @@ use alphorn_engine::{ReadError, push::Pusher};
 use alphorn_http::SignInRules;
 use alphorn_model::{Refusal, TimestampMs};
 use alphorn_store::Reader;
+use alphorn_worker::{Backoff, NextRound, Worker};
 
 use crate::{
     people::is_active_account,
@@ -24,13 +25,15 @@ type Ending = (Pusher, TimestampMs);
 
 /// Runs until the future is dropped.
 pub(crate) async fn watch(alerts: &Alerts) {
-    tokio::time::sleep(FIRST_PAUSE).await;
-    loop {
-        if let Err(error) = Box::pin(warn_all(alerts)).await {
-            tracing::warn!(%error, "could not warn people whose sessions end");
-        }
-        tokio::time::sleep(INTERVAL).await;
-    }
+    let round = || async {
+        warn_all(alerts).await?;
+        Ok(NextRound::After(INTERVAL))
+    };
+    Worker::new("ending sessions")
+        .first_after(FIRST_PAUSE)
+        .error_backoff(Backoff::new(FIRST_PAUSE, INTERVAL))
+        .run(round)
+        .await;
 }
 
 async fn warn_all(alerts: &Alerts) -> Result<(), Refusal> {

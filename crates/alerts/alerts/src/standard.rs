@@ -70,7 +70,7 @@ pub(crate) async fn renew(alerts: &Alerts) {
     let round = || async {
         Ok(if advance(alerts, next_renewal).await? { NextRound::Now } else { NextRound::OnTrigger })
     };
-    follow(alerts, Trigger::On(&alerts.level_changes), round).await;
+    follow(alerts, "standard templates", Trigger::On(&alerts.level_changes), round).await;
 }
 
 fn next_renewal(reader: &Reader<'_>) -> Result<NextRecord, ReadError> {

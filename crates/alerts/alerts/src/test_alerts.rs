@@ -15,6 +15,7 @@ use alphorn_model::{
     feature_level::{FOURTH, Feature},
 };
 use alphorn_store::{AuditFilter, Reader};
+use alphorn_worker::{Backoff, NextRound, Worker};
 use serde_json::{Map, json};
 
 use crate::{
@@ -161,22 +162,15 @@ impl Alerts {
 
 /// Sends the regular tests until the future is dropped.
 pub(crate) async fn send_regularly(alerts: &Alerts) {
-    let send_if_due = async || {
+    let round = || async {
         let due = alerts.read(first_at).await?.and_then(|first_at| due_at(first_at, alerts.engine.now_ms()));
-        match due {
-            Some(at) => alerts
-                .raise_test(Actor::script(), (at / 1_000).to_string(), alerts.read(are_rehearsals).await?)
-                .await
-                .map(drop),
-            None => Ok(()),
+        if let Some(at) = due {
+            let is_rehearsal = alerts.read(are_rehearsals).await?;
+            alerts.raise_test(Actor::script(), (at / 1_000).to_string(), is_rehearsal).await?;
         }
+        Ok(NextRound::Every(CHECK_INTERVAL))
     };
-    loop {
-        if let Err(error) = Box::pin(send_if_due()).await {
-            tracing::warn!(%error, "could not send the regular test alert, retrying");
-        }
-        tokio::time::sleep(CHECK_INTERVAL).await;
-    }
+    Worker::new("test alerts").error_backoff(Backoff::constant(CHECK_INTERVAL)).run(round).await;
 }
 
 #[cfg(test)]

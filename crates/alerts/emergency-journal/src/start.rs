@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use alphorn_engine::supervise;
 use alphorn_host::identity::SigningKey;
 use alphorn_host::node::Node;
 use alphorn_host::{cluster, sealing};
 use alphorn_log::jetstream::ClusterHandle;
 use alphorn_model::SystemEntropy;
+use alphorn_worker::supervise;
 use anyhow::Context as _;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;

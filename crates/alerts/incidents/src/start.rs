@@ -2,8 +2,7 @@
 
 use alphorn_alerts::follower::{Trigger, follow};
 use alphorn_alerts::part::Part;
-use alphorn_alerts::service::{Alerts, Changes, changes};
-use alphorn_engine::supervise;
+use alphorn_alerts::service::{Alerts, Changes};
 use alphorn_host::node::Node;
 use alphorn_http::ApiBuilder;
 use alphorn_model::{Fact, fact::AlertFact};
@@ -25,11 +24,10 @@ struct Incidents {
 /// Creates the part.
 pub fn start(node: &Node) -> Box<dyn Part> {
     Box::new(Incidents {
-        alerts: changes(
-            &node.engine,
+        alerts: node.engine.changes(
             |fact| matches!(fact, Fact::Alert(AlertFact::Raised { plan, .. }) if plan.incident.is_some()),
         ),
-        facts: changes(&node.engine, |fact| matches!(fact, Fact::Incident(_))),
+        facts: node.engine.changes(|fact| matches!(fact, Fact::Incident(_))),
     })
 }
 
@@ -44,10 +42,12 @@ impl Part for Incidents {
 
     fn follow<'a>(&'a self, alerts: &'a Alerts) -> BoxFuture<'a, ()> {
         Box::pin(async move {
-            let running = || follow(alerts, Trigger::On(&self.facts), || progress::process(alerts));
-            let new = || follow(alerts, Trigger::On(&self.alerts), || with_alerts::open_all(alerts));
+            let running = follow(alerts, "incidents", Trigger::On(&self.facts), || progress::process(alerts));
+            let new = follow(alerts, "incidents of alerts", Trigger::On(&self.alerts), || {
+                with_alerts::open_all(alerts)
+            });
 
-            tokio::join!(supervise("incidents", running), supervise("incidents of alerts", new));
+            tokio::join!(running, new);
         })
     }
 }

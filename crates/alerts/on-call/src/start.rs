@@ -4,8 +4,7 @@ use std::time::Duration;
 
 use alphorn_alerts::follower::{Trigger, follow};
 use alphorn_alerts::part::Part;
-use alphorn_alerts::service::{Alerts, Changes, changes};
-use alphorn_engine::supervise;
+use alphorn_alerts::service::{Alerts, Changes};
 use alphorn_host::checks::Check;
 use alphorn_host::node::Node;
 use alphorn_http::ApiBuilder;
@@ -29,7 +28,7 @@ pub fn start(node: &Node, alerts: &Alerts) -> Box<dyn Part> {
     node.checks.add(check, alerts, rosters::check);
 
     Box::new(OnCall {
-        rotas: changes(&node.engine, |fact| {
+        rotas: node.engine.changes(|fact| {
             matches!(
                 fact,
                 Fact::Rota(
@@ -41,7 +40,7 @@ pub fn start(node: &Node, alerts: &Alerts) -> Box<dyn Part> {
                 )
             )
         }),
-        messages: changes(&node.engine, |fact| matches!(fact, Fact::Rota(RotaFact::MessageQueued { .. }))),
+        messages: node.engine.changes(|fact| matches!(fact, Fact::Rota(RotaFact::MessageQueued { .. }))),
     })
 }
 
@@ -56,14 +55,13 @@ impl Part for OnCall {
 
     fn follow<'a>(&'a self, alerts: &'a Alerts) -> BoxFuture<'a, ()> {
         Box::pin(async move {
-            let handovers = || follow(alerts, Trigger::On(&self.rotas), || handover::announce(alerts));
-            let messages = || follow(alerts, Trigger::On(&self.messages), || handover::send_messages(alerts));
+            let handovers =
+                follow(alerts, "rota handovers", Trigger::On(&self.rotas), || handover::announce(alerts));
+            let messages = follow(alerts, "rota messages", Trigger::On(&self.messages), || {
+                handover::send_messages(alerts)
+            });
 
-            tokio::join!(
-                supervise("roster subscriptions", || rosters::poll_all(alerts)),
-                supervise("rota handovers", handovers),
-                supervise("rota messages", messages)
-            );
+            tokio::join!(rosters::poll_all(alerts), handovers, messages);
         })
     }
 }

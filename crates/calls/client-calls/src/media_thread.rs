@@ -6,9 +6,9 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use alphorn_engine::supervise;
 use alphorn_sfu::{Join, JoinError, NodeContact, Output, ParticipantId, Settings, Sfu, Statistics, Voice};
 use alphorn_turn::Turn;
+use alphorn_worker::supervise;
 use tokio::net::UdpSocket;
 use tokio::sync::{Mutex, mpsc, oneshot, watch};
 

@@ -5,17 +5,17 @@ use std::time::Duration;
 
 use alphorn_alerts::conferences::ConferenceHooks;
 use alphorn_alerts::follower::NextRound;
-use alphorn_alerts::service::{Alerts, Changes, changes};
+use alphorn_alerts::service::{Alerts, Changes};
 use alphorn_client_calls::{Calls, SERVICE};
-use alphorn_engine::{budget::Rate, supervise};
+use alphorn_engine::budget::Rate;
 use alphorn_host::checks::Check;
 use alphorn_host::node::{Node, after_unmute, exchange};
 use alphorn_meetings::telephones::Telephony;
 use alphorn_model::fact::{AdministrationFact, AlertFact, MeetingFact};
 use alphorn_model::{Fact, Refusal, secret};
 use alphorn_phone_gateway::Gateway;
+use alphorn_worker::{Backoff, Worker, activity, next_change, supervise};
 use parking_lot::Mutex;
-use tokio::time::timeout;
 
 use crate::doctor::CHECK;
 use crate::metrics::{self, Metrics};
@@ -42,7 +42,7 @@ pub fn start(node: &Node, alerts: &Alerts, calls: Option<Calls>) -> Arc<Conferen
         meetings: alerts.settings.meetings.clone(),
         gateway: calls.map(|calls| Gateway::new(engine.clone(), calls, calls_url)),
         peers: Peers::new(secret::alphanumeric(engine.entropy(), PROCESS_CHARS), node.cluster.is_some()),
-        changes: changes(engine, affects_telephones),
+        changes: engine.changes(affects_telephones),
         handles: Mutex::default(),
         claims: Mutex::default(),
         opening: tokio::sync::Mutex::default(),
@@ -89,38 +89,33 @@ fn telephony(service: &Conferences) -> Telephony {
 
 /// Repeats `round` while this node sends alerts. Unlike their followers, it does not delay a handover, because it can wait long
 /// for the log.
-async fn follow<F>(alerts: &Alerts, mut changes: Changes, round: impl Fn() -> F)
-where
-    F: Future<Output = Result<NextRound, Refusal>>,
+async fn follow<F>(
+    alerts: &Alerts,
+    name: &'static str,
+    changes: &Changes,
+    round: impl Fn() -> F + Send + Sync,
+) where
+    F: Future<Output = Result<NextRound, Refusal>> + Send,
 {
-    loop {
-        drop(alerts.sender.begin_round().await);
-        changes.mark_unchanged();
-
-        let pause = match Box::pin(round()).await {
-            Ok(NextRound::Now) => continue,
-            Ok(NextRound::Within(pause)) => pause,
-            Ok(NextRound::OnTrigger) => Duration::MAX,
-            Err(error) => {
-                tracing::warn!(%error, "could not process conferences, retrying");
-                RETRY_INTERVAL
-            }
-        };
-        let _changed_or_due = timeout(pause, changes.changed()).await;
-    }
+    let round = || async {
+        drop(activity::rest(alerts.sender.begin_round()).await);
+        Ok(round().await?)
+    };
+    let worker = Worker::new(name).on_change(changes).retry_on(|| next_change(changes));
+    worker.error_backoff(Backoff::constant(RETRY_INTERVAL)).run(round).await;
 }
 
 fn start_followers(service: Arc<Conferences>) {
-    let raised = changes(
-        &service.engine,
-        |fact| matches!(fact, Fact::Alert(AlertFact::Raised { plan, .. }) if plan.conference),
-    );
+    let raised = service
+        .engine
+        .changes(|fact| matches!(fact, Fact::Alert(AlertFact::Raised { plan, .. }) if plan.conference));
 
     tokio::spawn(after_unmute(async move {
-        let telephones = || follow(&service.alerts, service.changes.clone(), || service.dispatch());
-        let meetings = || follow(&service.alerts, raised.clone(), || service.open_all());
+        let telephones =
+            follow(&service.alerts, "phones in meetings", &service.changes, || service.dispatch());
+        let meetings = follow(&service.alerts, "conferences of alerts", &raised, || service.open_all());
 
-        tokio::join!(supervise("telephones", telephones), supervise("conferences of alerts", meetings));
+        tokio::join!(telephones, meetings);
     }));
 }
 

@@ -8,6 +8,7 @@ use alphorn_model::compliance::{Class, Invitees};
 use alphorn_model::fact::AccountFact;
 use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs};
 use alphorn_store::{Membership, Reader};
+use alphorn_worker::{NextRound, Worker};
 use tokio::sync::watch;
 
 use crate::queries::{Guest, Queries as _};
@@ -39,16 +40,15 @@ pub(crate) fn are_welcome(reader: &Reader<'_>, room: i64) -> Result<bool, ReadEr
 }
 
 /// Deactivates accounts until the future is dropped. `arrivals` changes with each new guest.
-pub(crate) async fn end_accounts(engine: Engine, mut arrivals: watch::Receiver<()>) {
-    loop {
-        arrivals.mark_unchanged();
-        match end_due_accounts(&engine).await {
-            Ok(0) => drop(arrivals.changed().await),
-            Ok(_) => {}
-            Err(error) => tracing::warn!(%error, "could not end the accounts of guests, retrying"),
-        }
-        tokio::time::sleep(INTERVAL).await;
-    }
+pub(crate) async fn end_accounts(engine: Engine, arrivals: watch::Receiver<()>) {
+    let round = || async {
+        Ok(if end_due_accounts(&engine).await? == 0 {
+            NextRound::OnTrigger
+        } else {
+            NextRound::After(INTERVAL)
+        })
+    };
+    Worker::new("accounts of guests").on_change(&arrivals).gather(INTERVAL).run(round).await;
 }
 
 /// Returns the number of guests before.

@@ -8,9 +8,9 @@ use alphorn_model::fact::MeetingFact;
 use alphorn_model::meeting::{Meeting, MeetingSchedule, Recurrence};
 use alphorn_model::{Aggregate, Fact, Refusal, text::shorten, work_profile::EMAIL};
 use alphorn_store::Reader;
+use alphorn_worker::{Backoff, NextRound, Worker};
 use jiff::civil::Date;
 use tokio::sync::watch;
-use tokio::time::timeout;
 
 use crate::calendar::Event;
 use crate::changes::one_line;
@@ -47,19 +47,18 @@ fn address_of(reader: &Reader<'_>, invitee: &str) -> Result<Option<String>, Read
 }
 
 /// Sends e-mails until the future is dropped. `changes` changes when a meeting is saved.
-pub(crate) async fn send_mails(meetings: Meetings, mut changes: watch::Receiver<()>) {
-    let Some(mailer) = &meetings.settings.mailer else { return std::future::pending().await };
-    loop {
-        changes.mark_unchanged();
-        match meetings.send_waiting(mailer).await {
-            Ok(true) => drop(changes.changed().await),
-            Ok(false) => drop(timeout(RETRY_INTERVAL, changes.changed()).await),
-            Err(error) => {
-                tracing::warn!(%error, "could not send invitations to meetings, retrying");
-                tokio::time::sleep(RETRY_INTERVAL).await;
-            }
-        }
-    }
+pub(crate) async fn send_mails(meetings: Meetings, changes: watch::Receiver<()>) {
+    let Some(mailer) = &meetings.settings.mailer else { return };
+
+    let round = || async {
+        Ok(if meetings.send_waiting(mailer).await? {
+            NextRound::OnTrigger
+        } else {
+            NextRound::Within(RETRY_INTERVAL)
+        })
+    };
+    let worker = Worker::new("invitations to meetings").on_change(&changes);
+    worker.error_backoff(Backoff::constant(RETRY_INTERVAL)).run(round).await;
 }
 
 impl Meetings {

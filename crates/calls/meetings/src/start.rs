@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, OnceLock};
 
-use alphorn_engine::{Engine, budget::Rate};
+use alphorn_engine::budget::Rate;
 use alphorn_host::identity::SigningKey;
 use alphorn_host::node::Node;
 use alphorn_model::Fact;
@@ -11,7 +11,6 @@ use anyhow::Context as _;
 use hkdf::Hkdf;
 use hmac::{Hmac, Mac as _};
 use sha2::Sha256;
-use tokio::sync::watch;
 
 use crate::service::{Meetings, Settings};
 use crate::{guests, mails};
@@ -26,16 +25,6 @@ pub const RATES: [(&str, Rate); 5] = [
     // For each meeting.
     ("meeting guest", Rate { per_second: 1.0, burst: 200.0 }),
 ];
-
-fn trigger(engine: &Engine, is_trigger: fn(&Fact) -> bool) -> watch::Receiver<()> {
-    let (sender, receiver) = watch::channel(());
-    engine.notifier().add_record_hook(move |record| {
-        if record.facts.iter().any(is_trigger) {
-            sender.send_replace(());
-        }
-    });
-    receiver
-}
 
 /// Creates the service, and starts its followers.
 pub fn start(node: &Node, key: &SigningKey) -> anyhow::Result<Meetings> {
@@ -54,8 +43,8 @@ pub fn start(node: &Node, key: &SigningKey) -> anyhow::Result<Meetings> {
         phone_system: OnceLock::new(),
     };
     let meetings = Meetings { engine: engine.clone(), settings: Arc::new(settings) };
-    let arrivals = trigger(engine, |fact| matches!(fact, Fact::Account(AccountFact::Confined { .. })));
-    let changes = trigger(engine, |fact| matches!(fact, Fact::Meeting(MeetingFact::Saved { .. })));
+    let arrivals = engine.changes(|fact| matches!(fact, Fact::Account(AccountFact::Confined { .. })));
+    let changes = engine.changes(|fact| matches!(fact, Fact::Meeting(MeetingFact::Saved { .. })));
     let service = meetings.clone();
     node.start_on_one_node("meetings", move |engine| {
         let (accounts, mails) = (

@@ -8,7 +8,7 @@ use alphorn_engine::Engine;
 use alphorn_http::App;
 use alphorn_media::{BlobKey, MediaRepository};
 use alphorn_model::Refusal;
-use tokio::time::Instant;
+use alphorn_worker::{Backoff, NextRound, Worker, clock::Instant};
 
 /// The grace period.
 const GRACE_PERIOD_MS: u64 = 24 * 60 * 60 * 1_000;
@@ -110,21 +110,20 @@ async fn collect(
 
 /// Deletes unused files in one shard after the other until the server stops.
 pub async fn collect_garbage_regularly(app: App, media: Arc<MediaRepository>) {
-    let collecting = async {
-        let mut index = MediaIndex::default();
-        for shard in (0..=u8::MAX).cycle() {
-            tokio::time::sleep(SHARD_INTERVAL).await;
-            match collect(app.engine(), &media, shard, &mut index).await {
-                Ok(report) if report.deleted > 0 => {
-                    tracing::info!(shard, deleted = report.deleted, "removed orphaned media files");
+    let worker = Worker::new("orphaned files")
+        .first_after(SHARD_INTERVAL)
+        .error_backoff(Backoff::constant(SHARD_INTERVAL));
+
+    worker
+        .run_with((app, media, MediaIndex::default(), u8::MAX), |(app, media, index, shard)| {
+            Box::pin(async move {
+                *shard = shard.wrapping_add(1);
+                let report = collect(app.engine(), media, *shard, index).await?;
+                if report.deleted > 0 {
+                    tracing::info!(shard = *shard, deleted = report.deleted, "removed orphaned media files");
                 }
-                // Errors were logged already.
-                Ok(_) | Err(_) => {}
-            }
-        }
-    };
-    tokio::select! {
-        () = collecting => {}
-        () = app.shutdown().stopping() => {}
-    }
+                Ok(NextRound::After(SHARD_INTERVAL))
+            })
+        })
+        .await;
 }

@@ -5,26 +5,43 @@ use std::time::Duration;
 
 use alphorn_engine::{Engine, RoomCommand, view::EventHead};
 use alphorn_model::{Position, Refusal, RoomId, TimestampMs, UserId};
+use alphorn_worker::{NextRound, Worker, clock::Instant};
 
+/// The shortest time between two rounds.
 const INTERVAL: Duration = Duration::from_millis(500);
 
-/// After this many intervals, messages that could not be redacted are tried again.
-const INTERVALS_PER_RETRY: usize = 120;
+/// After this time, messages that could not be redacted are tried again.
+const RETRY_INTERVAL: Duration = Duration::from_secs(60);
+
+/// Precedes all messages.
+const START: (TimestampMs, Position) = (0, Position::START);
 
 /// Messages that are read at once.
 const PAGE: usize = 100;
 
 /// Redacts messages when their time has come, until the future is dropped. Only one node of a cluster runs this.
 pub async fn redact_expired_messages(engine: Engine) {
-    loop {
-        let mut after = (0, Position::START);
-        for _ in 0..INTERVALS_PER_RETRY {
-            if let Err(error) = redact_due(&engine, &mut after).await {
-                tracing::debug!(%error, "could not read self-destructing messages");
-            }
-            tokio::time::sleep(INTERVAL).await;
-        }
-    }
+    let worker = Worker::new("self-destructing messages").on(|| engine.next_record()).gather(INTERVAL);
+
+    worker
+        .run_with((&engine, START, Instant::now()), |(engine, after, retry_at)| {
+            Box::pin(async move {
+                if Instant::now() >= *retry_at {
+                    (*after, *retry_at) = (START, Instant::now() + RETRY_INTERVAL);
+                }
+                redact_due(engine, after).await?;
+
+                let from = *after;
+                let next = engine
+                    .read(move |reader| Ok(reader.self_destructs_due(TimestampMs::MAX >> 1, from, 1)?))
+                    .await?;
+                let wait = next.first().map_or(Duration::MAX, |(due, _)| {
+                    Duration::from_millis(due.saturating_sub(engine.now_ms()))
+                });
+                Ok(NextRound::Within(wait.min(*retry_at - Instant::now())))
+            })
+        })
+        .await;
 }
 
 async fn redact_due(engine: &Engine, after: &mut (TimestampMs, Position)) -> Result<(), Refusal> {

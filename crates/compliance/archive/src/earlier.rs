@@ -9,10 +9,11 @@ use alphorn_archive_tables::{EarlierCount, prelude::*};
 use alphorn_engine::{Engine, ReadError};
 use alphorn_model::{Aggregate, Fact, Position, Refusal, TimestampMs, fact::ArchiveFact};
 use alphorn_store::{Member, Membership, Reader, StoredEvent};
+use alphorn_worker::clock::sleep;
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::Value;
-use tokio::{sync::mpsc, time::sleep};
+use tokio::sync::mpsc;
 
 use crate::{
     completeness::session_of,

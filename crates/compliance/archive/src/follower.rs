@@ -8,10 +8,8 @@ use alphorn_model::{
     fact::{ArchiveFact, ComplianceFact},
 };
 use alphorn_store::{ArchiveSetup, Membership, Reader};
-use tokio::{
-    sync::{Notify, mpsc},
-    time::sleep,
-};
+use alphorn_worker::{NextRound, Outcome, Worker};
+use tokio::sync::{Notify, mpsc};
 
 use crate::queries::Queries as _;
 use crate::{
@@ -22,8 +20,6 @@ use crate::{
     shares::share_status,
     status::is_archiver_silent,
 };
-
-const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 
 /// How often all rooms are examined without a change of a class.
 const SWEEP_INTERVAL: Duration = Duration::from_secs(3_600);
@@ -72,10 +68,9 @@ impl Follower {
     /// Runs until the future is dropped.
     pub async fn run(self, engine: Engine) {
         let setup = loop {
-            match engine.read(find_archive).await {
-                Ok(Some((setup, _))) => break setup,
-                Ok(None) => self.changed.notified().await,
-                Err(_) => sleep(RETRY_INTERVAL).await,
+            match Worker::new("archive").until_ok(|| async { Ok(engine.read(find_archive).await?) }).await {
+                Some((setup, _)) => break setup,
+                None => self.changed.notified().await,
             }
         };
         let notices = Notices::new(engine.clone(), setup.clone(), self.room_version.clone());
@@ -88,15 +83,11 @@ impl Follower {
     }
 
     async fn sweep_rooms(&self, engine: &Engine, to_count: &ToCount) {
-        loop {
-            match sweep(engine, to_count).await {
-                Ok(()) => drop(tokio::time::timeout(SWEEP_INTERVAL, self.changed.notified()).await),
-                Err(error) => {
-                    tracing::warn!(%error, "could not place the archive in its rooms, retrying");
-                    sleep(RETRY_INTERVAL).await;
-                }
-            }
-        }
+        let round = || async {
+            sweep(engine, to_count).await?;
+            Ok(NextRound::Within(SWEEP_INTERVAL))
+        };
+        Worker::new("rooms of the archive").on_notify(&self.changed).run(round).await;
     }
 }
 
@@ -149,27 +140,36 @@ async fn place(engine: &Engine, room: &str, to_count: &ToCount) -> Result<(), Re
     }
 }
 
-async fn check_messages(engine: &Engine, setup: &ArchiveSetup, mut notices: Notices, to_count: &ToCount) {
-    let pause = Duration::from_millis((setup.grace_ms / 9).clamp(100, 5_000));
-    let (mut examined, mut alarms_at) = (0, 0);
-    loop {
-        if engine.now_ms().abs_diff(alarms_at) >= ALARM_INTERVAL_MS {
-            alarms_at = engine.now_ms();
-            if let Err(error) = raise_alarms(engine, &mut notices).await {
+async fn check_messages(engine: &Engine, setup: &ArchiveSetup, notices: Notices, to_count: &ToCount) {
+    let check = KeyCheck { engine, setup, notices, to_count, examined: 0, alarms_at: 0 };
+    Worker::new("keys of the archive").run_with(check, |check| Box::pin(check.round())).await;
+}
+
+/// The worker that checks whether the archive has the keys of new messages.
+struct KeyCheck<'a> {
+    engine: &'a Engine,
+    setup: &'a ArchiveSetup,
+    notices: Notices,
+    to_count: &'a ToCount,
+    examined: u64,
+    alarms_at: u64,
+}
+
+impl KeyCheck<'_> {
+    async fn round(&mut self) -> Outcome {
+        let Self { engine, setup, notices, to_count, examined, alarms_at } = self;
+        if engine.now_ms().abs_diff(*alarms_at) >= ALARM_INTERVAL_MS {
+            *alarms_at = engine.now_ms();
+            if let Err(error) = raise_alarms(engine, notices).await {
                 tracing::warn!(%error, "could not check the archiver and the shares");
             }
         }
-        match check_next(engine, setup, &mut notices, examined, to_count).await {
-            Ok((up_to, true)) => examined = up_to,
-            Ok((up_to, false)) => {
-                examined = up_to;
-                sleep(pause).await;
-            }
-            Err(error) => {
-                tracing::warn!(%error, "could not check the keys of archived messages, retrying");
-                sleep(RETRY_INTERVAL).await;
-            }
-        }
+
+        let (up_to, has_more) = check_next(engine, setup, notices, *examined, to_count).await?;
+        *examined = up_to;
+
+        let pause = Duration::from_millis((setup.grace_ms / 9).clamp(100, 5_000));
+        Ok(NextRound::After(pause).or_now_if(has_more))
     }
 }
 

@@ -5,12 +5,15 @@ use std::time::Duration;
 use alphorn_host::checks::Check;
 use alphorn_host::doctor::Finding;
 use alphorn_host::node::Node;
+use alphorn_worker::{NextRound, Worker};
 use prometheus_client::metrics::gauge::ConstGauge;
 use prometheus_client::registry::Registry;
 
 use crate::Figures;
 
-const INTERVAL: Duration = Duration::from_secs(5);
+/// The metrics are read again after a change, and otherwise rarely.
+const CHANGE_DELAY: Duration = Duration::from_secs(5);
+const INTERVAL: Duration = Duration::from_secs(60);
 
 /// Registers the current values.
 fn register(registry: &mut Registry, figures: &Figures) {
@@ -64,12 +67,12 @@ pub fn start(node: &Node) -> anyhow::Result<()> {
     );
     let (engine, reported) = (node.engine.clone(), node.metrics.report(register));
     tokio::spawn(async move {
-        loop {
-            if let Ok(figures) = crate::figures(&engine).await {
-                *reported.lock() = figures;
-            }
-            tokio::time::sleep(INTERVAL).await;
-        }
+        let round = || async {
+            let figures = crate::figures(&engine).await?;
+            *reported.lock() = figures;
+            Ok(NextRound::Every(INTERVAL))
+        };
+        Worker::new("metrics of the archive").on(|| engine.after_next_record(CHANGE_DELAY)).run(round).await;
     });
     Ok(())
 }

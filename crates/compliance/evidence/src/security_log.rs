@@ -9,6 +9,7 @@ use alphorn_http::{App, FailureSums};
 use alphorn_model::{
     Aggregate, ErrorCode, Fact, Refusal, TimestampMs, evidence::AccountFailures, fact::EvidenceFact,
 };
+use alphorn_worker::{Backoff, NextRound, Worker, clock};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -29,8 +30,8 @@ const ACCOUNTS_MAX: usize = 20;
 /// A node writes at most one record about failures in this time.
 const SUM_INTERVAL: Duration = Duration::from_secs(60);
 
-/// The first failure after a quiet minute is written within this time.
-const POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// The first failure after a quiet minute is written after this time, together with those that follow it.
+const GATHERING: Duration = Duration::from_secs(2);
 
 /// An entry of the security log.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -95,17 +96,30 @@ impl Principal {
 
 /// Writes the failed sign-ins of this node to the log, until the future is dropped.
 pub async fn run_failures(app: App) {
-    loop {
-        tokio::time::sleep(POLL_INTERVAL).await;
-        let Some(sums) = app.failed_sign_ins().take() else { continue };
-        while let Err(error) = write(&app, &sums).await {
-            if error.code != ErrorCode::UpgradeNotFinalised {
-                tracing::warn!(%error, "could not write failed sign-ins to the security log: trying again");
-            }
-            tokio::time::sleep(SUM_INTERVAL).await;
-        }
-        tokio::time::sleep(SUM_INTERVAL - POLL_INTERVAL).await;
-    }
+    let failed = || async {
+        app.failed_sign_ins().added().await;
+        clock::sleep(GATHERING).await;
+    };
+    let pause = Backoff::constant(SUM_INTERVAL);
+
+    let worker = Worker::new("failed sign-ins").on(failed).backoff(pause).error_backoff(pause);
+    worker
+        .run_with((&app, None), |(app, unwritten)| {
+            Box::pin(async move {
+                *unwritten = unwritten.take().or_else(|| app.failed_sign_ins().take());
+                let Some(sums) = unwritten else { return Ok(NextRound::OnTrigger) };
+
+                match write(app, sums).await {
+                    Err(error) if error.code == ErrorCode::UpgradeNotFinalised => {
+                        return Ok(NextRound::BackOff);
+                    }
+                    written => written?,
+                }
+                *unwritten = None;
+                Ok(NextRound::After(SUM_INTERVAL))
+            })
+        })
+        .await;
 }
 
 /// Writes the failed sign-ins that have not been written yet, before the server stops.

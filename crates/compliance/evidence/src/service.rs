@@ -3,12 +3,13 @@
 use std::sync::Arc;
 
 use alphorn_alert_tables::Incident;
-use alphorn_engine::{Cursors, Engine, ReadError};
+use alphorn_engine::{Engine, ReadError};
 use alphorn_model::{
     Aggregate, ErrorCode, Fact, Refusal,
     fact::{Actor, AdministrationFact, AuditAction},
 };
 use alphorn_store::Reader;
+use alphorn_worker::Cursors;
 use tokio::sync::Notify;
 
 /// What a person can do in an incident.

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use alphorn_config::Secret;
 use alphorn_egress::{Destinations, Egress};
-use alphorn_engine::supervise;
 use alphorn_host::control::response;
 use alphorn_host::node::Node;
 use alphorn_http::App;
@@ -77,9 +76,7 @@ impl EvidenceHandle {
     /// Starts to record failed sign-ins, and returns the routes of the API.
     pub fn routes(self, app: &App) -> Router<App> {
         let app = self.app.get_or_init(|| app.clone()).clone();
-        tokio::spawn(async move {
-            supervise("failed sign-ins", || crate::run_failures(app.clone())).await;
-        });
+        tokio::spawn(crate::run_failures(app));
         crate::routes(self.service)
     }
 

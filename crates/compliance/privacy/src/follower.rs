@@ -9,9 +9,9 @@ use alphorn_model::{
     fact::{Actor, AdministrationFact, AuditAction, PrivacyFact},
 };
 use alphorn_store::{AuditFilter, Erasure, KeepRules, PersonEntry, Reader};
-use tokio::time::Instant;
+use alphorn_worker::{NextRound, Outcome, Worker, clock::Instant};
 
-/// The pause between two rounds.
+/// The shortest pause between two rounds.
 const ROUND_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Deferred erasures are examined again when a hold is released. Otherwise that happens after this many times as long as
@@ -34,20 +34,38 @@ const UPLOAD_LEAD_MS: TimestampMs = 24 * 3_600_000;
 
 /// Erases until the future is dropped. Only one node of a cluster may run this.
 pub async fn run_erasures(engine: Engine, delete_blob: DeleteBlob) {
-    let (eraser, mut examine_at) = (Eraser { engine: &engine, delete_blob: &delete_blob }, Instant::now());
-    let mut known_release = None;
-    loop {
-        let started = Instant::now();
-        let release = engine.read(last_release).await.unwrap_or(known_release);
-        let with_deferred = started >= examine_at || release != known_release;
-        known_release = release;
-        if let Err(error) = Box::pin(eraser.round(with_deferred)).await {
-            tracing::warn!(%error, "erasure failed, retrying");
+    let eraser = Eraser { engine: &engine, delete_blob: &delete_blob };
+    let erasures = Erasures { eraser, examine_at: Instant::now(), known_release: None };
+
+    let worker = Worker::new("erasures").on(|| engine.next_record()).gather(ROUND_INTERVAL);
+    worker.run_with(erasures, |erasures| Box::pin(erasures.round())).await;
+}
+
+/// The worker that erases.
+struct Erasures<'a> {
+    eraser: Eraser<'a>,
+    /// When deferred erasures are examined again.
+    examine_at: Instant,
+    known_release: Option<u64>,
+}
+
+impl Erasures<'_> {
+    async fn round(&mut self) -> Outcome {
+        let engine = self.eraser.engine;
+        if engine.read(|reader| Ok(reader.open_erasures("", 1)?.is_empty())).await? {
+            return Ok(NextRound::OnTrigger);
         }
+
+        let started = std::time::Instant::now();
+        let release = engine.read(last_release).await?;
+        let with_deferred = Instant::now() >= self.examine_at || release != self.known_release;
+        self.eraser.round(with_deferred).await?;
+
+        self.known_release = release;
         if with_deferred {
-            examine_at = Instant::now() + (started.elapsed() * PAUSE_FACTOR).min(PAUSE_MAX);
+            self.examine_at = Instant::now() + (started.elapsed() * PAUSE_FACTOR).min(PAUSE_MAX);
         }
-        tokio::time::sleep(ROUND_INTERVAL).await;
+        Ok(NextRound::After(ROUND_INTERVAL))
     }
 }
 

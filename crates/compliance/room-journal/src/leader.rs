@@ -5,8 +5,11 @@ use std::{collections::HashSet, time::Duration};
 
 use alphorn_engine::TrustedClock;
 use alphorn_model::alert::Language;
+use alphorn_worker::{
+    NextRound, Worker,
+    clock::{Instant, TimeAwake},
+};
 use parking_lot::Mutex;
-use tokio::time::Instant;
 
 use crate::{
     DAY_MS,
@@ -33,7 +36,7 @@ struct Follower<'a> {
 impl Follower<'_> {
     async fn write_segments(&self) {
         let interval = self.session.plan.interval();
-        loop {
+        let round = || async {
             let started_at_ms = self.journal.engine.now_ms();
             let result = Box::pin(self.session.write_round()).await;
             let pause = match result {
@@ -43,35 +46,40 @@ impl Follower<'_> {
             };
             let is_complete = matches!(result, Ok(false));
             self.note(SEGMENTS, result.map(drop), is_complete.then_some(started_at_ms)).await;
-            tokio::time::sleep(pause).await;
-        }
+            Ok(NextRound::After(pause))
+        };
+        Worker::new("segments of the journal").run(round).await;
     }
 
     async fn fetch_timestamps(&self) {
-        loop {
+        let round = || async {
             let result = Box::pin(self.session.fetch_timestamps()).await;
             let has_more = matches!(result, Ok(true));
             self.note(TIMESTAMPS, result.map(drop), None).await;
-            if !has_more {
-                tokio::time::sleep(self.session.plan.interval().min(SHORT_PAUSE)).await;
-            }
-        }
+            Ok(NextRound::After(self.session.plan.interval().min(SHORT_PAUSE)).or_now_if(has_more))
+        };
+        Worker::new("timestamps of the journal").run(round).await;
     }
 
     async fn probe_lock(&self) {
-        loop {
+        let round = || async {
             self.note(PROBING, Box::pin(self.session.probe_lock()).await, None).await;
-            tokio::time::sleep(self.session.plan.interval()).await;
-        }
+            Ok(NextRound::After(self.session.plan.interval()))
+        };
+        Worker::new("lock of the journal").run(round).await;
     }
 
     async fn dispose(&self, clock: &mut TrustedClock) {
-        let Journal { engine, other_clocks, .. } = self.journal;
-        loop {
-            let now = clock.now(engine.now_ms(), Instant::now(), other_clocks());
-            self.note(DISPOSAL, Box::pin(self.session.dispose(now)).await, None).await;
-            tokio::time::sleep(self.session.plan.interval() * ROUNDS_PER_DISPOSAL).await;
-        }
+        Worker::new("disposal of the journal")
+            .run_with((self, clock), |(this, clock)| {
+                Box::pin(async move {
+                    let Journal { engine, other_clocks, .. } = this.journal;
+                    let now = clock.now(engine.now_ms(), Instant::now(), other_clocks());
+                    this.note(DISPOSAL, Box::pin(this.session.dispose(now)).await, None).await;
+                    Ok(NextRound::After(this.session.plan.interval() * ROUNDS_PER_DISPOSAL))
+                })
+            })
+            .await;
     }
 
     /// Records whether a task fails, and logs changes.
@@ -105,15 +113,14 @@ impl Journal {
     }
 
     async fn follow_plans(&self) {
-        loop {
-            if matches!(self.plan().await, Ok(Some((_, false)))) {
-                match Box::pin(self.follow()).await {
-                    Ok(()) => continue,
-                    Err(error) => tracing::warn!(%error, "could not start the journal, retrying"),
-                }
+        let round = || async {
+            if !matches!(self.plan().await?, Some((_, false))) {
+                return Ok(NextRound::OnTrigger);
             }
-            self.wait().await;
-        }
+            Box::pin(self.follow()).await?;
+            Ok(NextRound::Now)
+        };
+        Worker::new("journal").waits_for_others().on_change(&self.changes).run(round).await;
     }
 
     /// Runs until the plan changes.
@@ -128,11 +135,9 @@ impl Journal {
         let progress = Progress::load(&*self.cursors).await?.into();
         let follower = Follower { journal: self, session: &session, progress };
         let unchanged = Some((session.plan.clone(), false));
-        let changed = async {
-            while !self.plan().await.is_ok_and(|plan| plan != unchanged) {
-                self.wait().await;
-            }
-        };
+        let changed = Worker::new("plan of the journal").on_change(&self.changes).run(|| async {
+            Ok(if self.plan().await? == unchanged { NextRound::OnTrigger } else { NextRound::Never })
+        });
         tokio::select! {
             () = changed => {}
             () = follower.write_segments() => {}
@@ -144,14 +149,15 @@ impl Journal {
     }
 
     async fn raise_alarms(&self) {
-        let (start, raised) = (Instant::now(), &Mutex::new(HashSet::new()));
-        self.observe(|status| async move {
-            // A server that was stopped first gets time to catch up.
+        let (awake, raised) = (&Mutex::new(TimeAwake::default()), &Mutex::new(HashSet::new()));
+        self.observe("alarms of the journal", |status| async move {
+            // A server that was stopped or paused first gets time to catch up.
             let grace = Duration::from_millis(status.plan.map_or(0, |plan| stall_ms(plan.interval_seconds)));
+            let is_catching_up = awake.lock().note_round(grace) < grace;
             for alarm in status.alarms {
                 // A problem is reported again every day.
                 let key = format!("journal {alarm:?} {}", self.engine.now_ms() / DAY_MS);
-                if raised.lock().contains(&key) || (alarm == Alarm::Stalled && start.elapsed() < grace) {
+                if raised.lock().contains(&key) || (alarm == Alarm::Stalled && is_catching_up) {
                     continue;
                 }
                 let language = self.alerts.language();

@@ -2,15 +2,16 @@
 
 use std::{sync::Arc, time::Duration};
 
-use alphorn_engine::{AdministratorAlerts, Cursors, Engine, OtherClocks};
+use alphorn_engine::{AdministratorAlerts, Engine, OtherClocks};
 use alphorn_media::storage::Storage;
 use alphorn_model::{
     Aggregate, Fact,
     fact::{Actor, AdministrationFact, AuditAction, JOURNAL_SETTING},
 };
 use alphorn_room_journal_format::SigningKey;
+use alphorn_worker::{Cursors, NextRound, Worker};
 use serde_json::Map;
-use tokio::sync::Notify;
+use tokio::sync::watch;
 
 use crate::{
     error::{JournalError, Result},
@@ -19,7 +20,7 @@ use crate::{
     status::{Progress, Status},
 };
 
-/// How often a node looks for a plan that another node has stored.
+/// How often the status is read while there is a plan.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The most rounds of a flush. Another one follows only if a room or the uploads have more than a round copies.
@@ -35,7 +36,8 @@ pub struct Journal {
     storage: Storage,
     /// The session of the latest plan. Preparing a client for HTTPS takes long.
     session: Arc<parking_lot::Mutex<Option<Arc<Session>>>>,
-    plan_changed: Arc<Notify>,
+    /// Changes with the plan, and with restores.
+    pub(crate) changes: watch::Receiver<()>,
 }
 
 impl Journal {
@@ -49,13 +51,13 @@ impl Journal {
         other_clocks: OtherClocks,
     ) -> Self {
         Self {
+            changes: engine.changes(|fact| matches!(fact, Fact::Administration(_) | Fact::Log(_))),
             engine,
             cursors,
             alerts,
             other_clocks,
             storage,
             session: Arc::default(),
-            plan_changed: Arc::default(),
         }
     }
 
@@ -91,11 +93,6 @@ impl Journal {
         Session::new(self.engine.clone(), self.storage.clone(), plan, self.key())
     }
 
-    /// Waits until the plan may have changed.
-    pub(crate) async fn wait(&self) {
-        drop(tokio::time::timeout(POLL_INTERVAL, self.plan_changed.notified()).await);
-    }
-
     /// Starts the journal, or changes or confirms its plan.
     ///
     /// # Errors
@@ -111,7 +108,6 @@ impl Journal {
         let fact = Fact::Administration(AdministrationFact::SettingsChanged { changes });
         let admin = self.engine.admin(Actor::command_line());
         admin.execute(Aggregate::Server, action, move |_| Ok((vec![fact.clone()], ()))).await?;
-        self.plan_changed.notify_waiters();
         Ok(())
     }
 
@@ -156,12 +152,18 @@ impl Journal {
     }
 
     /// Passes the status to a function every few seconds, until the future is dropped.
-    pub async fn observe<F: Future<Output = ()>>(&self, mut observer: impl FnMut(Status) -> F) {
-        loop {
-            if let Ok(status) = self.status().await {
-                observer(status).await;
-            }
-            self.wait().await;
-        }
+    pub async fn observe<F: Future<Output = ()> + Send>(
+        &self,
+        name: &'static str,
+        observer: impl Fn(Status) -> F + Sync,
+    ) {
+        let round = || async {
+            let status = self.status().await?;
+            let next =
+                if status.plan.is_some() { NextRound::Every(POLL_INTERVAL) } else { NextRound::OnTrigger };
+            observer(status).await;
+            Ok(next)
+        };
+        Worker::new(name).on_change(&self.changes).run(round).await;
     }
 }

@@ -43,7 +43,7 @@ pub fn start(node: &Node, alerts: Arc<dyn alphorn_engine::AdministratorAlerts>) 
             *reported.lock() = status;
             std::future::ready(())
         };
-        observed.observe(update).await;
+        observed.observe("metrics of the journal", update).await;
     });
     node.checks.add(Check::rarely("journal", "runbooks.md#alphornjournalatrisk"), &journal, check);
     let running = journal.clone();

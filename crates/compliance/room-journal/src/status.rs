@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use alphorn_archive_tables::prelude::*;
-use alphorn_engine::Cursors;
 use alphorn_model::TimestampMs;
 use alphorn_room_journal_format::PublicKey;
 use alphorn_store::{Reader, StoreError};
+use alphorn_worker::Cursors;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

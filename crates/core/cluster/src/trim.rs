@@ -85,7 +85,7 @@ impl Trimmer {
         loop {
             // The last deletions before a promotion count too.
             was_standby |= cluster.standby().is_some();
-            tokio::time::sleep(CLOCK_INTERVAL).await;
+            alphorn_worker::clock::sleep(CLOCK_INTERVAL).await;
             let now = self.now_ms();
             if now.abs_diff(tried_at) < TRIM_INTERVAL_MS {
                 continue;

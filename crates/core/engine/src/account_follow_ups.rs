@@ -1,7 +1,7 @@
 //! Propagates account changes to rooms: new profiles, and leaving after deactivation. The store knows which are pending,
 //! so that a restart loses none.
 
-use std::{panic::AssertUnwindSafe, sync::Arc, time::Duration};
+use std::panic::AssertUnwindSafe;
 
 use alphorn_domain::{MemberDetails, MembershipChange};
 use alphorn_model::{
@@ -9,37 +9,19 @@ use alphorn_model::{
     fact::{AccountFact, FollowUp},
 };
 use alphorn_store::Membership;
+use alphorn_worker::{NextRound, Worker};
 use futures_util::FutureExt as _;
-use tokio::sync::Notify;
 
 use crate::{AccountHandle, Engine, ReadError, RoomCommand, skip_record};
 
 /// Account changes processed in one round.
 const CHANGES_PER_ROUND_MAX: usize = 50;
 
-/// The pause after a failed round.
-const RETRY_INTERVAL: Duration = Duration::from_secs(5);
-
 impl Engine {
     /// Propagates account changes until the future is dropped.
     pub(crate) async fn propagate_account_changes(&self) {
-        let changed = Arc::new(Notify::new());
-        let notify = Arc::clone(&changed);
-        self.notifier().add_record_hook(move |record| {
-            if record.facts.iter().any(affects_rooms) {
-                notify.notify_one();
-            }
-        });
-        loop {
-            match self.propagate_pending_changes().await {
-                Ok(true) => {}
-                Ok(false) => changed.notified().await,
-                Err(error) => {
-                    tracing::warn!(%error, "could not propagate an account change, retrying");
-                    tokio::time::sleep(RETRY_INTERVAL).await;
-                }
-            }
-        }
+        let round = || async { Ok(NextRound::OnTrigger.or_now_if(self.propagate_pending_changes().await?)) };
+        Worker::new("account changes").on_change(&self.changes(affects_rooms)).run(round).await;
     }
 
     /// Propagates some pending changes. Returns true if there may be more.

@@ -3,14 +3,14 @@
 
 mod shutdowns;
 
-use std::{collections::HashSet, sync::Arc, time::Duration};
+use std::collections::HashSet;
 
 use alphorn_domain::{MemberDetails, MembershipChange};
 use alphorn_model::{Fact, OwnedRoomId, OwnedUserId, Position, Refusal, ServerName, fact::RoomFact};
 use alphorn_store::{Member, Membership, Reader};
+use alphorn_worker::{NextRound, Worker};
 use futures_util::future::join_all;
 use serde_json::{Map, Value};
-use tokio::sync::Notify;
 
 use crate::{Engine, ReadError, RoomCommand, account_follow_ups::is_temporary};
 
@@ -23,9 +23,6 @@ const ROOMS_PER_ROUND_MAX: usize = 10;
 /// Members of a room that are examined at once.
 const MEMBERS_PER_STEP_MAX: usize = 200;
 
-/// The pause after a failed round.
-const RETRY_INTERVAL: Duration = Duration::from_secs(5);
-
 /// Returns true if a user of this server has joined a room, or is invited.
 pub(crate) fn has_local_members(reader: &Reader<'_>, nid: i64, own: &ServerName) -> Result<bool, ReadError> {
     let has = |membership| reader.had_member_at(nid, own.as_str(), membership, Position::END);
@@ -35,28 +32,15 @@ pub(crate) fn has_local_members(reader: &Reader<'_>, nid: i64, own: &ServerName)
 impl Engine {
     /// Removes the members of closed rooms until the future is dropped.
     pub(crate) async fn empty_closed_rooms(&self) {
-        let changed = Arc::new(Notify::new());
-        let notify = Arc::clone(&changed);
-        self.notifier().add_record_hook(move |record| {
-            if record.facts.iter().any(|fact| matches!(fact, Fact::Room(RoomFact::ClosureChanged { .. }))) {
-                notify.notify_one();
-            }
-        });
+        let changes = self.changes(|fact| matches!(fact, Fact::Room(RoomFact::ClosureChanged { .. })));
+
         // Members of other servers stay, so a room can be listed although nothing is left to do.
-        let mut finished = HashSet::new();
-        loop {
-            match self.empty_some_rooms(&mut finished).await {
-                Ok(true) => {}
-                Ok(false) => {
-                    changed.notified().await;
-                    finished.clear();
-                }
-                Err(error) => {
-                    tracing::warn!(%error, "could not empty closed rooms, retrying");
-                    tokio::time::sleep(RETRY_INTERVAL).await;
-                }
-            }
-        }
+        let round = || async {
+            let mut finished = HashSet::new();
+            while self.empty_some_rooms(&mut finished).await? {}
+            Ok(NextRound::OnTrigger)
+        };
+        Worker::new("closed rooms").on_change(&changes).run(round).await;
     }
 
     /// Empties some rooms. Returns true if there may be more.

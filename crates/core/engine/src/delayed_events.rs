@@ -12,6 +12,7 @@ use alphorn_model::{
     fact::{DelayedEvent, DelayedEventFact, Transaction},
 };
 use alphorn_store::{DelayedEventStatus, ScheduledEvent};
+use alphorn_worker::{Backoff, NextRound, Outcome, Worker};
 
 use crate::{AccountHandle, Engine, ReadError, RoomCommand, call_membership::ends_call};
 
@@ -21,8 +22,11 @@ pub const DELAY_MS_MAX: TimestampMs = 7 * 24 * 60 * 60 * 1_000;
 /// Most scheduled events of one user.
 pub const DELAYED_EVENTS_MAX: usize = 50;
 
-/// How often the server looks for events that are due.
+/// The shortest time between two rounds.
 const INTERVAL: Duration = Duration::from_millis(500);
+
+/// The longest wait for a scheduled event. The clock may be set in the meantime.
+const WAIT_MS_MAX: TimestampMs = 10_000;
 
 /// Events that are read at once.
 const PAGE: usize = 200;
@@ -172,27 +176,22 @@ impl Engine {
 
     /// Sends delayed events when they are due, until the future is dropped. Only one node of a cluster runs this.
     pub async fn run_delayed_events(self) {
-        let start = self.now_ms();
-        let mut retries = HashMap::new();
-        loop {
-            let applied = self.notifier().applied();
-            let any_scheduled = self.send_due_events(start, &mut retries).await.unwrap_or_else(|error| {
-                tracing::warn!(%error, "could not send delayed events");
-                true
-            });
-            if !any_scheduled {
-                self.notifier().wait_applied_after(applied).await;
-            }
-            tokio::time::sleep(INTERVAL).await;
-        }
+        let worker = Worker::new("delayed events")
+            .on(|| self.next_record())
+            .gather(INTERVAL)
+            .error_backoff(Backoff::constant(INTERVAL));
+        let state = (&self, self.now_ms(), HashMap::new());
+        worker
+            .run_with(state, |(engine, start, retries)| Box::pin(engine.send_due_events(*start, retries)))
+            .await;
     }
 
-    /// Returns whether any event remains scheduled. `retries`: when to try again to send events, by id.
+    /// `retries`: when to try again to send events, by id.
     async fn send_due_events(
         &self,
         start: TimestampMs,
         retries: &mut HashMap<String, TimestampMs>,
-    ) -> Result<bool, Refusal> {
+    ) -> Outcome {
         let now = self.now_ms();
         retries.retain(|_, retry_at| *retry_at > now);
         let mut after = (0, String::new());
@@ -212,7 +211,14 @@ impl Engine {
                 _ => break,
             }
         }
-        self.read(|reader| Ok(reader.has_delayed_events()?)).await
+
+        // A restart makes an event later than the store says, never earlier.
+        let first = self
+            .read(|reader| Ok(reader.delayed_events_due(TimestampMs::MAX >> 1, &(0, String::new()), 1)?));
+        let wait_ms =
+            first.await?.first().map(|first| first.due().saturating_sub(self.now_ms()).min(WAIT_MS_MAX));
+        Ok(wait_ms
+            .map_or(NextRound::OnTrigger, |ms| NextRound::Within(Duration::from_millis(ms).max(INTERVAL))))
     }
 
     /// `start`: when this node began to send delayed events. It may not know of restarts before that time.

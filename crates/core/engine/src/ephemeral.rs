@@ -179,6 +179,10 @@ impl EphemeralState {
         changed.iter().for_each(|room| self.notifier.notify(room, Urgency::Gathered));
     }
 
+    pub(crate) fn is_anybody_typing(&self) -> bool {
+        self.typing_by_room.read().values().any(|typing| !typing.until_ms.is_empty())
+    }
+
     /// The presence of a user, as known to this node.
     #[must_use]
     pub fn presence(&self, user: &str) -> Option<Presence> {

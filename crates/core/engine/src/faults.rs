@@ -1,20 +1,11 @@
 //! Contains internal faults: a panic costs one request or one record, never the server. Panics are caught at task
 //! boundaries, counted, and logged without their message, which may contain user data.
 
-use std::{
-    panic::AssertUnwindSafe,
-    sync::atomic::{AtomicU64, Ordering::Relaxed},
-    time::Duration,
-};
-
-use futures_util::FutureExt as _;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 static PANICS: AtomicU64 = AtomicU64::new(0);
 static READ_TIMEOUTS: AtomicU64 = AtomicU64::new(0);
 static SKIPPED_RECORDS: AtomicU64 = AtomicU64::new(0);
-
-/// The pause before a background task restarts after a panic.
-const RESTART_DELAY: Duration = Duration::from_secs(5);
 
 /// The number of faults since the process started.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -58,12 +49,4 @@ pub(crate) fn count_read_timeout() {
 pub fn skip_record(follower: &'static str, seq: u64) {
     SKIPPED_RECORDS.fetch_add(1, Relaxed);
     tracing::error!(follower, seq, "skipping a record that cannot be processed");
-}
-
-/// Runs a background task, and restarts it after a panic.
-pub async fn supervise<F: Future<Output = ()>>(task: &'static str, start: impl Fn() -> F) {
-    while AssertUnwindSafe(start()).catch_unwind().await.is_err() {
-        tracing::error!(task, "background task panicked, restarting");
-        tokio::time::sleep(RESTART_DELAY).await;
-    }
 }

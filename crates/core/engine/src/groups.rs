@@ -6,6 +6,7 @@ use std::{collections::BTreeMap, time::Duration};
 use alphorn_domain::{MemberDetails, MembershipChange};
 use alphorn_model::{Aggregate, Fact, OwnedRoomId, OwnedUserId, Position, Refusal, fact::GroupFact};
 use alphorn_store::{GroupRoomChange, Membership, Reader};
+use alphorn_worker::{NextRound, Worker};
 use futures_util::future::join_all;
 use serde_json::{Map, Value};
 
@@ -23,9 +24,6 @@ const LEFT_GROUP: &str = "io.alphorn.left_group";
 /// People processed in one round. The commands of a room are written together.
 const PEOPLE_PER_ROUND_MAX: usize = 100;
 
-/// The pause after a failed round.
-const RETRY_INTERVAL: Duration = Duration::from_secs(5);
-
 /// The pause before the server looks for changes again.
 const INTERVAL: Duration = Duration::from_millis(200);
 
@@ -39,20 +37,8 @@ enum Step {
 impl Engine {
     /// Updates the rooms of groups until the future is dropped. Only one node of a cluster runs this.
     pub async fn run_group_rooms(self) {
-        loop {
-            let applied = self.notifier().applied();
-            match self.update_group_rooms().await {
-                Ok(true) => {}
-                Ok(false) => {
-                    self.notifier().wait_applied_after(applied).await;
-                    tokio::time::sleep(INTERVAL).await;
-                }
-                Err(error) => {
-                    tracing::warn!(%error, "could not update the rooms of groups, retrying");
-                    tokio::time::sleep(RETRY_INTERVAL).await;
-                }
-            }
-        }
+        let round = || async { Ok(NextRound::OnTrigger.or_now_if(self.update_group_rooms().await?)) };
+        Worker::new("rooms of groups").on(|| self.next_record()).gather(INTERVAL).run(round).await;
     }
 
     /// Adds the replacement of an upgraded room to the groups of that room.

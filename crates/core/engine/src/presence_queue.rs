@@ -31,7 +31,11 @@ impl PresenceQueue {
         order.extend(topics.into_iter().filter(|topic| queued.insert(topic.clone())));
     }
 
-    /// Notifies the subscribers of the oldest topics, as far as the budget allows. Must be called about every second.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.topics.lock().0.is_empty()
+    }
+
+    /// Notifies the subscribers of the oldest topics, as far as the budget allows. Must be called about every second until none is left.
     pub(crate) fn flush(&self, notifier: &Notifier, now_ms: TimestampMs) {
         let (order, queued) = &mut *self.topics.lock();
         while let Some(topic) = order.front() {

@@ -8,10 +8,11 @@ mod trusted_clock;
 use std::{sync::Arc, time::Duration};
 
 use alphorn_model::{
-    Aggregate, ErrorCode, Fact, OwnedRoomAliasId, OwnedRoomId, Position, Refusal, TimestampMs,
+    Aggregate, ErrorCode, Fact, OwnedRoomAliasId, OwnedRoomId, Position, Refusal, Seq, TimestampMs,
     fact::{ComplianceFact, DirectoryFact},
 };
 use alphorn_store::{Lifetimes, Reader, RoomLifetime};
+use alphorn_worker::{NextRound, Outcome, Worker, clock};
 use futures_util::future::BoxFuture;
 use tokio::time::Instant;
 
@@ -21,6 +22,10 @@ pub use trusted_clock::{OtherClocks, TrustedClock};
 
 /// The least pause between two rounds.
 const ROUND_INTERVAL: Duration = Duration::from_secs(5);
+
+/// Without new records, the pause grows to a quarter of the quiet time, and at most to this.
+const QUIET_INTERVAL_MAX: Duration = Duration::from_secs(60);
+const QUIET_TIME_DIVISOR: u32 = 4;
 
 /// The pause is at least this many times as long as the shorter of the last two rounds, so that retention needs little of the
 /// server's time. A single round that has waited for a disk or an election must not stop retention for an hour.
@@ -59,6 +64,40 @@ struct Sweep {
     hidden_after: String,
 }
 
+/// The worker that deletes expired content.
+struct Expiry<'a> {
+    engine: &'a Engine,
+    sweep: Sweep,
+    clock: Option<TrustedClock>,
+    other_clocks: OtherClocks,
+    last_duration: Duration,
+    /// The last record, and when a round first saw it.
+    last_record: (Seq, clock::Instant),
+}
+
+impl Expiry<'_> {
+    async fn round(&mut self) -> Outcome {
+        let started = Instant::now();
+        if self.engine.delete_expired(&mut self.sweep, &mut self.clock, &self.other_clocks).await? {
+            return Ok(NextRound::Now);
+        }
+
+        let previous = std::mem::replace(&mut self.last_duration, started.elapsed());
+        let pause = previous.min(self.last_duration) * PAUSE_FACTOR;
+        if pause > ROUND_INTERVAL {
+            return Ok(NextRound::After(pause));
+        }
+
+        let applied = self.engine.notifier().applied();
+        if applied != self.last_record.0 {
+            self.last_record = (applied, clock::Instant::now());
+        }
+        Ok(NextRound::Within(
+            (self.last_record.1.elapsed() / QUIET_TIME_DIVISOR).clamp(ROUND_INTERVAL, QUIET_INTERVAL_MAX),
+        ))
+    }
+}
+
 /// A room with content to delete.
 struct ExpiringRoom {
     nid: i64,
@@ -90,43 +129,34 @@ impl Engine {
     pub async fn run_retention(self, delete_blob: DeleteBlob, other_clocks: OtherClocks) {
         tokio::join!(
             Box::pin(self.run_expiry(Arc::clone(&delete_blob), other_clocks)),
-            Box::pin(self.run_room_jobs(|| self.continue_history_purges(&delete_blob))),
-            Box::pin(self.run_room_jobs(|| self.continue_shutdowns())),
+            Box::pin(self.run_room_jobs("purges of history", || self.continue_history_purges(&delete_blob))),
+            Box::pin(self.run_room_jobs("shutdowns of rooms", || self.continue_shutdowns())),
         );
     }
 
     /// Runs rounds of jobs that administrators start. A round returns true if there may be more.
-    async fn run_room_jobs<F: Future<Output = Result<bool, Refusal>>>(&self, round: impl Fn() -> F) {
+    async fn run_room_jobs<F>(&self, name: &'static str, round: impl Fn() -> F + Send + Sync)
+    where
+        F: Future<Output = Result<bool, Refusal>> + Send,
+    {
         let started = self.notifier().subscribe(vec![Topic::RoomJobs]);
-        loop {
-            match round().await {
-                Ok(true) => {}
-                Ok(false) => started.changed().await,
-                Err(error) => {
-                    tracing::warn!(%error, "could not continue a purge of history or a shutdown, retrying");
-                    tokio::time::sleep(ROUND_INTERVAL).await;
-                }
-            }
-        }
+        let round = || async { Ok(NextRound::OnTrigger.or_now_if(round().await?)) };
+        Worker::new(name).on(|| started.changed()).run(round).await;
     }
 
     /// Deletes expired content. It uses a time that the clocks of the other nodes have reached.
     async fn run_expiry(&self, delete_blob: DeleteBlob, other_clocks: OtherClocks) {
-        let mut clock: Option<TrustedClock> = None;
-        let mut sweep = Sweep { delete_blob, now: 0, brake: Brake::default(), hidden_after: String::new() };
-        let mut last_duration = Duration::ZERO;
-        loop {
-            let started = Instant::now();
-            let round = self.delete_expired(&mut sweep, &mut clock, &other_clocks);
-            let more = round.await.unwrap_or_else(|error| {
-                tracing::warn!(%error, "retention run failed");
-                false
-            });
-            if !more {
-                let previous = std::mem::replace(&mut last_duration, started.elapsed());
-                tokio::time::sleep(ROUND_INTERVAL.max(previous.min(last_duration) * PAUSE_FACTOR)).await;
-            }
-        }
+        let sweep = Sweep { delete_blob, now: 0, brake: Brake::default(), hidden_after: String::new() };
+        let expiry = Expiry {
+            engine: self,
+            sweep,
+            clock: None,
+            other_clocks,
+            last_duration: Duration::ZERO,
+            last_record: (0, clock::Instant::now()),
+        };
+        let worker = Worker::new("retention").on(|| self.after_next_record(ROUND_INTERVAL));
+        worker.run_with(expiry, |expiry| Box::pin(expiry.round())).await;
     }
 
     /// The time of the last record, which has certainly passed.
@@ -144,9 +174,9 @@ impl Engine {
     ) -> Result<bool, Refusal> {
         let clock = match clock {
             Some(clock) => clock,
-            None => clock.insert(TrustedClock::new(self.last_record_time().await?, Instant::now())),
+            None => clock.insert(TrustedClock::new(self.last_record_time().await?, clock::Instant::now())),
         };
-        let now = clock.now(self.now_ms(), Instant::now(), other_clocks());
+        let now = clock.now(self.now_ms(), clock::Instant::now(), other_clocks());
         sweep.now = now;
         let mut more = self.remove_files_of_deleted_messages(&sweep.delete_blob).await?;
         more |= self.destroy_released_events().await?;

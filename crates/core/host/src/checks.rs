@@ -4,14 +4,16 @@
 use std::collections::BTreeMap;
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use alphorn_config::Config;
 use alphorn_model::Refusal;
+use alphorn_worker::{NextRound, Worker, clock::Instant};
 use futures_util::FutureExt as _;
 use futures_util::future::{BoxFuture, join_all};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
+use tokio::sync::watch;
 
 use crate::doctor::{Finding, Grade};
 
@@ -97,6 +99,7 @@ struct Entry {
     /// When the last run began. It is locked during a run, so that one that hangs is not started again.
     began_at: Arc<tokio::sync::Mutex<Option<Instant>>>,
     result: Mutex<Option<CheckResult>>,
+    changed: watch::Sender<()>,
 }
 
 impl Entry {
@@ -116,6 +119,11 @@ impl Entry {
         CheckResult { name, node: self.node, patience: check.patience, is_conclusive, findings }
     }
 
+    fn note(&self, findings: Result<Vec<Finding>, String>) {
+        *self.result.lock() = Some(self.result_of(findings));
+        self.changed.send_replace(());
+    }
+
     /// Runs the check, unless a run has begun within `age`. The run continues if the caller stops waiting.
     async fn refresh(self: Arc<Self>, age: Duration) {
         let asked_at = Instant::now();
@@ -129,12 +137,12 @@ impl Entry {
             let found = match tokio::time::timeout(HANGS_AFTER, &mut examination).await {
                 Ok(found) => found,
                 Err(_) => {
-                    *self.result.lock() = Some(self.result_of(Err("the check hangs".to_owned())));
+                    self.note(Err("the check hangs".to_owned()));
                     examination.await
                 }
             };
             let found = found.unwrap_or_else(|_| Err(Refusal::internal()));
-            *self.result.lock() = Some(self.result_of(found.map_err(|refusal| refusal.message)));
+            self.note(found.map_err(|refusal| refusal.message));
         });
         drop(run.await);
     }
@@ -150,6 +158,7 @@ pub struct Checks {
     node: Option<u32>,
     entries: Mutex<Vec<Arc<Entry>>>,
     peers: Mutex<BTreeMap<u32, (Instant, Vec<CheckResult>)>>,
+    changed: watch::Sender<()>,
 }
 
 impl Checks {
@@ -171,15 +180,27 @@ impl Checks {
 
     fn add_boxed(&self, check: Check, examine: Examination) {
         let node = self.node.filter(|_| check.is_local);
-        let entry =
-            Arc::new(Entry { check, node, examine, began_at: Arc::default(), result: Mutex::default() });
+        let entry = Arc::new(Entry {
+            check,
+            node,
+            examine,
+            began_at: Arc::default(),
+            result: Mutex::default(),
+            changed: self.changed.clone(),
+        });
         self.entries.lock().push(Arc::clone(&entry));
         tokio::spawn(async move {
-            loop {
-                tokio::time::sleep(check.interval).await;
-                Arc::clone(&entry).refresh(check.interval / 2).await;
-            }
+            let round = || {
+                Arc::clone(&entry).refresh(check.interval / 2).map(|()| Ok(NextRound::Every(check.interval)))
+            };
+            Worker::new("checks").first_after(check.interval).run(round).await;
         });
+    }
+
+    /// Returns a channel that changes with each result.
+    #[must_use]
+    pub fn changes(&self) -> watch::Receiver<()> {
+        self.changed.subscribe()
     }
 
     /// Returns the results that there are, without waiting.
@@ -221,6 +242,7 @@ impl Checks {
             results.first().and_then(|result| result.node).filter(|node| Some(*node) != self.node)
         {
             self.peers.lock().insert(node, (Instant::now(), results));
+            self.changed.send_replace(());
         }
     }
 

@@ -11,6 +11,7 @@ pub mod control;
 mod cursors;
 pub mod data_dir;
 pub mod doctor;
+pub mod failing_workers;
 pub mod identity;
 pub mod installed;
 pub mod logging;

@@ -4,10 +4,11 @@ use std::sync::Arc;
 
 use alphorn_cluster::Members;
 use alphorn_config::Config;
-use alphorn_engine::{Cursors, Engine, OtherClocks, supervise};
+use alphorn_engine::{Engine, OtherClocks};
 use alphorn_log::jetstream::leases::Leases;
 use alphorn_log::jetstream::{ClusterHandle, Incoming};
 use alphorn_media::MediaRepository;
+use alphorn_worker::{Cursors, supervise};
 use futures_util::future::BoxFuture;
 use futures_util::{FutureExt as _, StreamExt as _};
 use serde::Serialize;
@@ -41,7 +42,7 @@ pub struct Node {
 }
 
 impl Node {
-    /// Starts a task when the server is not mute, and again if it panics. In a cluster, one node at a time runs it.
+    /// Starts workers when the server is not mute. In a cluster, they run on the node that has the lease of this name.
     pub fn start_on_one_node<F: Future<Output = ()> + Send + 'static>(
         &self,
         name: &'static str,
@@ -82,6 +83,13 @@ impl Node {
     #[must_use]
     pub fn cursors(&self, folder: &str) -> Arc<dyn Cursors> {
         cursors::open(&self.config, self.cluster.as_ref(), folder)
+    }
+
+    /// Like [`Node::cursors`], for a follower whose released format is a bare position: the file `NAME.cursor` in the data
+    /// directory, or the cursor of the lease `NAME`. The key is `NAME.cursor`.
+    #[must_use]
+    pub fn position_cursors(&self) -> Arc<dyn Cursors> {
+        cursors::open_positions(&self.config, self.leases())
     }
 
     /// Returns a function that reads the slowest clock of the other nodes.

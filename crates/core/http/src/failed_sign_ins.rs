@@ -30,12 +30,13 @@ pub struct FailureSums {
 
 /// Counts the failed attempts of this node.
 #[derive(Default)]
-pub struct FailedSignIns(Mutex<Option<FailureSums>>);
+pub struct FailedSignIns(Mutex<Option<FailureSums>>, tokio::sync::Notify);
 
 impl FailedSignIns {
     /// Counts an attempt. One that a rate limit has refused costs its sender nothing, so it adds no name.
     pub(crate) fn add(&self, now: TimestampMs, address: IpAddr, user: Option<String>, is_limited: bool) {
         let mut sums = self.0.lock();
+        self.1.notify_one();
         let sums = sums.get_or_insert_with(|| FailureSums { since: now, ..FailureSums::default() });
         if sums.networks.len() < DISTINCT_MAX {
             sums.networks.insert(network(address));
@@ -50,6 +51,11 @@ impl FailedSignIns {
         {
             *sums.users.entry(user).or_default() += 1;
         }
+    }
+
+    /// Waits until an attempt has failed since this last returned.
+    pub async fn added(&self) {
+        self.1.notified().await;
     }
 
     /// Returns the sums if an attempt has failed, and starts again from zero.

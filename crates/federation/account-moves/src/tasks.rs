@@ -4,12 +4,10 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use alphorn_engine::Engine;
 use alphorn_model::{Aggregate, Fact, OwnedUserId, Refusal, UserId, fact::AccountFact};
+use alphorn_worker::{Backoff, NextRound, Worker};
 use futures_util::{StreamExt as _, stream::FuturesUnordered};
 use parking_lot::Mutex;
-use tokio::{
-    sync::{Notify, Semaphore},
-    time::sleep,
-};
+use tokio::sync::{Notify, Semaphore};
 
 use crate::{
     Moves,
@@ -79,12 +77,7 @@ impl Changes {
 impl Moves {
     /// Runs until the future is dropped. In a cluster, one node at a time runs it.
     pub async fn run(self) {
-        let find = async {
-            while let Err(refusal) = self.find_jobs().await {
-                tracing::warn!(%refusal, "could not look for accounts that move, retrying");
-                sleep(RETRY_MAX).await;
-            }
-        };
+        let find = Worker::new("account moves").until_ok(|| async { Ok(self.find_jobs().await?) });
         tokio::join!(find, self.run_jobs());
     }
 
@@ -128,24 +121,23 @@ impl Moves {
     }
 
     async fn run_job(&self, (user, side): Job, turns: &Semaphore) -> Job {
-        let mut retry = RETRY_MIN;
-        loop {
-            let turn = turns.acquire().await;
+        let round = || async {
+            let _turn = turns.acquire().await;
             let next = match side {
                 Side::Departure => Box::pin(self.advance_departure(&user)).await,
                 Side::Arrival => Box::pin(self.advance_arrival(&user)).await,
             };
-            drop(turn);
-            match next {
-                Ok(Next::End) => return (user, side),
-                Ok(Next::Continue) => retry = RETRY_MIN,
-                Ok(Next::Wait(time)) => sleep(time.min(WAIT_MAX)).await,
+            Ok(match next {
+                Ok(Next::End) => NextRound::Never,
+                Ok(Next::Continue) => NextRound::Now,
+                Ok(Next::Wait(time)) => NextRound::After(time.min(WAIT_MAX)),
                 Err(refusal) => {
                     tracing::info!(%user, %refusal, "the move of an account waits");
-                    sleep(retry).await;
-                    retry = (retry * 2).min(RETRY_MAX);
+                    NextRound::BackOff
                 }
-            }
-        }
+            })
+        };
+        Worker::new("account moves").backoff(Backoff::new(RETRY_MIN, RETRY_MAX)).run(round).await;
+        (user, side)
     }
 }

@@ -33,12 +33,13 @@ use std::{
 };
 
 use alphorn_domain::server_access::residency_labels;
-use alphorn_engine::{Engine, KeyedLocks, RemoteMembership, RemoteRooms, supervise};
+use alphorn_engine::{Engine, KeyedLocks, RemoteMembership, RemoteRooms};
 use alphorn_http::{
     App,
     federation::{EduReceiver, Federation, FederationError},
 };
 use alphorn_model::{OwnedEventId, OwnedRoomId, Position, RawJson, Refusal, ServerName, fact::EventFact};
+use alphorn_worker::supervise;
 use axum::{Router, extract::FromRef};
 use futures_util::{FutureExt as _, future::BoxFuture};
 use tokio::sync::{Semaphore, watch};

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use alphorn_model::{Aggregate, Fact, fact::ProvisioningFact, provisioning::Assignment};
+use alphorn_worker::{NextRound, Worker};
 
 use crate::queries::Queries as _;
 use crate::service::Directory;
@@ -19,7 +20,7 @@ pub(crate) fn removal(assignment: Assignment) -> Fact {
 }
 
 pub(crate) async fn expire(directory: &Directory) {
-    loop {
+    let round = || async {
         let now = directory.engine().now_ms();
         let decision = directory.engine().decide(Aggregate::Server, move |reader| {
             let expired = reader
@@ -30,11 +31,7 @@ pub(crate) async fn expire(directory: &Directory) {
             let has_more = facts.len() == ASSIGNMENTS_PER_RECORD;
             Ok((facts, has_more))
         });
-        match decision.await {
-            Ok(true) => continue,
-            Ok(false) => {}
-            Err(error) => tracing::warn!(%error, "could not remove expired assignments"),
-        }
-        tokio::time::sleep(INTERVAL).await;
-    }
+        Ok(NextRound::After(INTERVAL).or_now_if(decision.await?))
+    };
+    Worker::new("expired assignments").run(round).await;
 }

@@ -35,10 +35,7 @@ pub fn routes(directory: Directory) -> Router<App> {
 
 /// Runs the followers until the future is dropped. Only one node of a cluster runs this.
 pub async fn run(directory: Directory) {
-    // A node that takes over the lease has to know everything that the previous one did.
-    while directory.engine().read_barrier().await.is_err() {
-        tokio::time::sleep(service::RETRY_INTERVAL).await;
-    }
+    directory.engine().catch_up("directory").await;
     tokio::join!(
         Box::pin(assignments::expire(&directory)),
         Box::pin(roles::follow(&directory)),

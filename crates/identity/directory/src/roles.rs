@@ -9,11 +9,12 @@ use alphorn_model::{
     provisioning::PersonStatus,
 };
 use alphorn_store::Reader;
+use alphorn_worker::{NextRound, Worker};
 
 use crate::queries::Queries as _;
 use crate::{
     people::second_password_removal,
-    service::{Directory, RETRY_INTERVAL, action, actor, audit},
+    service::{Directory, action, actor, audit},
 };
 
 /// Most groups whose members are administrators, and most members of each who get the rights.
@@ -24,19 +25,11 @@ pub(crate) const ADMINS_PER_GROUP_MAX: usize = 200;
 const PAUSE: Duration = Duration::from_millis(200);
 
 pub(crate) async fn follow(directory: &Directory) {
-    let mut changes = directory.role_changes.clone();
-    loop {
-        changes.mark_unchanged();
-        if let Err(error) = update_roles(directory).await {
-            tracing::warn!(%error, "could not update the rights of groups, retrying");
-            tokio::time::sleep(RETRY_INTERVAL).await;
-            continue;
-        }
-        if changes.changed().await.is_err() {
-            return;
-        }
-        tokio::time::sleep(PAUSE).await;
-    }
+    let round = || async {
+        update_roles(directory).await?;
+        Ok(NextRound::OnTrigger)
+    };
+    Worker::new("rights of groups").on_change(&directory.role_changes).gather(PAUSE).run(round).await;
 }
 
 /// Returns true if a group makes a user an administrator.

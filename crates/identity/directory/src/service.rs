@@ -1,6 +1,6 @@
 //! What the endpoints and followers of this package share.
 
-use std::{sync::Arc, time::Duration};
+use std::sync::Arc;
 
 use alphorn_engine::Engine;
 use alphorn_http::App;
@@ -11,9 +11,6 @@ use alphorn_model::{
 use tokio::sync::watch;
 
 use crate::ldap::{LdapClient, LdapPasswords};
-
-/// The pause after a failed round of a follower.
-pub(crate) const RETRY_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The configuration of directories.
 pub struct Settings {
@@ -45,10 +42,10 @@ impl Directory {
                 Arc::clone(ldap),
             )));
         }
-        let run_requests = watch_facts(app.engine(), |fact| {
-            matches!(fact, Fact::Provisioning(ProvisioningFact::RunRequested {}))
-        });
-        let role_changes = watch_facts(app.engine(), |fact| {
+        let run_requests = app
+            .engine()
+            .changes(|fact| matches!(fact, Fact::Provisioning(ProvisioningFact::RunRequested {})));
+        let role_changes = app.engine().changes(|fact| {
             matches!(
                 fact,
                 Fact::Provisioning(
@@ -78,16 +75,6 @@ impl Directory {
         let configured = self.app.config().public_base_url.clone();
         configured.unwrap_or_else(|| format!("https://{}", self.engine().server_name()))
     }
-}
-
-fn watch_facts(engine: &Engine, is_relevant: fn(&Fact) -> bool) -> watch::Receiver<()> {
-    let (sender, receiver) = watch::channel(());
-    engine.notifier().add_record_hook(move |record| {
-        if record.facts.iter().any(is_relevant) {
-            sender.send_replace(());
-        }
-    });
-    receiver
 }
 
 /// The directory, as the audit log names it.

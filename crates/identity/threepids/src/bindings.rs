@@ -7,6 +7,7 @@ use alphorn_engine::{Engine, budget::Subject};
 use alphorn_http::{App, JsonBody, JsonResponse, NonGuestClient, Result, empty_object};
 use alphorn_model::feature_level::{self, Feature};
 use alphorn_model::{Aggregate, ErrorCode, Fact, Refusal, fact::AccountFact};
+use alphorn_worker::{NextRound, Worker};
 use axum::{Extension, extract::State};
 use serde::Deserialize;
 use serde_json::json;
@@ -151,14 +152,18 @@ impl Threepids {
 /// Removes the bindings of accounts that administrators or directories have deactivated, or whose identity server was down,
 /// until the future is dropped. Only one node of a cluster runs this.
 pub async fn unbind_deactivated_accounts(service: Arc<Threepids>, engine: Engine) {
-    let mut after = String::new();
-    loop {
-        let next = engine.read(move |reader| Ok(reader.next_user_with_orphaned_bindings(&after)?)).await;
-        after = next.ok().flatten().unwrap_or_default();
-        if after.is_empty() {
-            tokio::time::sleep(INTERVAL).await;
-        } else {
-            service.remove_bindings(&engine, &after).await;
-        }
-    }
+    Worker::new("bindings of addresses")
+        .run_with((service, engine, String::new()), |(service, engine, after)| {
+            Box::pin(async move {
+                let from = std::mem::take(after);
+                let next =
+                    engine.read(move |reader| Ok(reader.next_user_with_orphaned_bindings(&from)?)).await?;
+                let Some(user) = next else { return Ok(NextRound::After(INTERVAL)) };
+
+                service.remove_bindings(engine, &user).await;
+                *after = user;
+                Ok(NextRound::Now)
+            })
+        })
+        .await;
 }

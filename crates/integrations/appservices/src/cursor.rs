@@ -1,8 +1,9 @@
 //! How far a service has received the log. The end of a transaction is saved before it is sent, so that a node that takes
 //! over repeats the same transaction with the same id.
 
-use alphorn_engine::{CursorError, Cursors, token_hash};
+use alphorn_engine::token_hash;
 use alphorn_model::{Seq, TimestampMs};
+use alphorn_worker::{CursorError, Cursors};
 use serde::{Deserialize, Serialize};
 
 use crate::service::Failure;

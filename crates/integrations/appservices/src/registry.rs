@@ -9,10 +9,11 @@ use std::{
 };
 
 use alphorn_egress::Egress;
-use alphorn_engine::{Cursors, Engine};
+use alphorn_engine::Engine;
 use alphorn_http::{Appservice, AppserviceRegistry, Namespaces as _};
 use alphorn_model::{Aggregate, Fact, Refusal, fact::AppserviceFact};
 use alphorn_store::StoreError;
+use alphorn_worker::Cursors;
 use futures_util::{FutureExt as _, future::BoxFuture};
 use parking_lot::RwLock;
 use tokio::sync::watch;

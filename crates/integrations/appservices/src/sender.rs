@@ -2,19 +2,16 @@
 //! that is down needs no memory. Specification: Application Service API, "Pushing events".
 
 use std::{
-    convert::Infallible,
     sync::{Arc, atomic::Ordering::Relaxed},
     time::Duration,
 };
 
-use alphorn_engine::{CursorError, Engine, supervise};
+use alphorn_engine::Engine;
 use alphorn_http::Namespaces as _;
 use alphorn_model::{Aggregate, Fact, Refusal, Seq, SyncToken, fact::KeysFact};
+use alphorn_worker::{Backoff, CursorError, NextRound, Outcome, Worker, clock::Instant};
 use futures_util::future::join_all;
-use tokio::{
-    task::{AbortHandle, JoinSet},
-    time::{Instant, sleep, sleep_until},
-};
+use tokio::task::{AbortHandle, JoinSet};
 
 use crate::{
     cursor::{Mark, Progress},
@@ -55,8 +52,7 @@ pub async fn send_transactions(registry: Arc<Registry>) {
             let is_running = running.iter().any(|(known, _)| Arc::ptr_eq(known, &service));
             if service.registration.url().is_some() && !is_running {
                 let (registry, followed) = (Arc::clone(&registry), Arc::clone(&service));
-                let task =
-                    async move { supervise("application service", || follow(&registry, &followed)).await };
+                let task = async move { follow(&registry, &followed).await };
                 running.push((service, tasks.spawn(task)));
             }
         }
@@ -67,14 +63,35 @@ pub async fn send_transactions(registry: Arc<Registry>) {
 }
 
 async fn follow(registry: &Registry, service: &Arc<Service>) {
-    while registry.is_current(service) {
-        let run = async { Follower::start(registry, service).await?.run().await };
-        let Err(error) = run.await;
-        if registry.is_current(service) {
-            tracing::warn!(service = service.id(), %error, "could not prepare a transaction, retrying");
-        }
-        sleep(RESTART_DELAY).await;
-    }
+    let engine = &registry.engine;
+    let worker = Worker::new("application services")
+        .on(|| engine.next_record())
+        .error_backoff(Backoff::constant(RESTART_DELAY));
+    let worker = if service.registration.receives_ephemeral() {
+        worker.on(|| engine.next_ephemeral_change())
+    } else {
+        worker
+    };
+    // Bridges ping when they start.
+    let worker = worker.backoff(Backoff::new(RETRY_MIN, RETRY_MAX)).retry_on(|| service.reached.notified());
+
+    // After an error, the follower begins again at the saved cursor.
+    worker
+        .run_with((registry, service, None), |(registry, service, previous)| {
+            Box::pin(async move {
+                if !registry.is_current(service) {
+                    return Ok(NextRound::Never);
+                }
+                let mut follower = match previous.take() {
+                    Some(follower) => follower,
+                    None => Follower::start(registry, service).await?,
+                };
+                let next = follower.round().await?;
+                *previous = Some(follower);
+                Ok(next)
+            })
+        })
+        .await;
 }
 
 /// Returns where a follower continues.
@@ -121,7 +138,6 @@ struct Follower<'a> {
     revision: u64,
     /// When `progress` must be saved, if it has changed.
     save_at: Option<Instant>,
-    retry_delay: Duration,
     ephemeral_position: u64,
     next_ephemeral: Instant,
 }
@@ -137,7 +153,6 @@ impl<'a> Follower<'a> {
             progress: resume(&registry.engine, service, saved).await?,
             revision,
             save_at: None,
-            retry_delay: RETRY_MIN,
             ephemeral_position: registry.engine.ephemeral().position(),
             next_ephemeral: Instant::now(),
         };
@@ -145,24 +160,28 @@ impl<'a> Follower<'a> {
         Ok(follower)
     }
 
-    async fn run(mut self) -> Result<Infallible, CursorError> {
-        let engine = &self.registry.engine;
-        let wants_ephemeral = self.service.registration.receives_ephemeral() && self.service.is_listening();
-        loop {
-            let needed = self.progress.pending.map_or(self.progress.confirmed.seq, Mark::last_seq);
-            let (position, not_before) = (self.ephemeral_position, self.next_ephemeral);
-            let ephemeral_changed = async move {
-                engine.ephemeral().wait_changed_after(position).await;
-                sleep_until(not_before).await;
-            };
-            tokio::select! {
-                () = engine.notifier().wait_applied_after(needed.saturating_sub(1)) => self.send_next().await?,
-                () = ephemeral_changed, if wants_ephemeral && self.progress.failure.is_none() => {
-                    self.send_ephemeral().await?;
-                }
-                () = sleep_until(self.save_at.unwrap_or(not_before)), if self.save_at.is_some() => self.save().await?,
-            }
+    async fn round(&mut self) -> Outcome {
+        if self.save_at.is_some_and(|at| at <= Instant::now()) {
+            self.save().await?;
         }
+        if self.ephemeral_due_at().is_some_and(|at| at <= Instant::now()) {
+            self.send_ephemeral().await?;
+        }
+
+        let needed = self.progress.pending.map_or(self.progress.confirmed.seq, Mark::last_seq);
+        if self.registry.engine.notifier().applied() >= needed.max(1) {
+            return Ok(self.send_next().await?);
+        }
+
+        let due_at = self.save_at.into_iter().chain(self.ephemeral_due_at()).min();
+        Ok(due_at.map_or(NextRound::OnTrigger, |at| NextRound::Within(at - Instant::now())))
+    }
+
+    /// When typing and presence are sent next, if they have changed.
+    fn ephemeral_due_at(&self) -> Option<Instant> {
+        let is_wanted = self.service.registration.receives_ephemeral() && self.service.is_listening();
+        let has_changed = self.registry.engine.ephemeral().position() > self.ephemeral_position;
+        (is_wanted && has_changed && self.progress.failure.is_none()).then_some(self.next_ephemeral)
     }
 
     fn check_current(&self) -> Result<(), CursorError> {
@@ -189,7 +208,7 @@ impl<'a> Follower<'a> {
     }
 
     /// Makes one attempt. Each builds the transaction again, so that it lacks what was deleted in the meantime.
-    async fn send_next(&mut self) -> Result<(), CursorError> {
+    async fn send_next(&mut self) -> Result<NextRound, CursorError> {
         let (engine, service) = (&self.registry.engine, Arc::clone(self.service));
         let (start, pending, now_ms) = (self.progress.confirmed, self.progress.pending, engine.now_ms());
         let build =
@@ -197,13 +216,12 @@ impl<'a> Follower<'a> {
         let (transaction, end) = build.await?;
         if transaction.is_empty() {
             self.advance(end, SAVE_SKIPPED_DELAY);
-            // Short reads do not yield.
-            tokio::task::yield_now().await;
-            return Ok(());
+            return Ok(NextRound::Now);
         }
         if self.service.stored.paused {
             self.save().await?;
-            return std::future::pending().await;
+            // Resuming the service starts another follower.
+            return Ok(NextRound::Never);
         }
         if pending.is_none() {
             self.progress.pending = Some(end);
@@ -220,10 +238,10 @@ impl<'a> Follower<'a> {
                         "application service accepts transactions again"
                     );
                 }
-                (self.progress.contact_ms, self.retry_delay) = (Some(engine.now_ms()), RETRY_MIN);
+                self.progress.contact_ms = Some(engine.now_ms());
                 self.advance(end, SAVE_CONFIRMED_DELAY);
                 self.empty_inboxes(transaction).await;
-                Ok(())
+                Ok(NextRound::Now)
             }
             Err(failure) => self.back_off(failure).await,
         }
@@ -238,15 +256,12 @@ impl<'a> Follower<'a> {
         Ok(sent)
     }
 
-    async fn back_off(&mut self, failure: Failure) -> Result<(), CursorError> {
+    async fn back_off(&mut self, failure: Failure) -> Result<NextRound, CursorError> {
         if self.progress.failure.replace(failure) != Some(failure) {
             tracing::warn!(service = self.service.id(), %failure, "could not send a transaction, retrying");
             self.save().await?;
         }
-        // Bridges ping when they start.
-        let _elapsed = tokio::time::timeout(self.retry_delay, self.service.reached.notified()).await;
-        self.retry_delay = (self.retry_delay * 2).min(RETRY_MAX);
-        Ok(())
+        Ok(NextRound::BackOff)
     }
 
     /// Deletes delivered to-device messages of devices that never sync.

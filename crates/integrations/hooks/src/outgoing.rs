@@ -1,11 +1,11 @@
 //! Outgoing hooks. Each follows the timeline of its room from a position that is stored on the log, and sends the messages
 //! in order. Rooms without outgoing hooks cost nothing.
 
-use std::{collections::HashMap, time::Duration};
+use std::{collections::HashMap, future::pending, sync::OnceLock, time::Duration};
 
 use alphorn_egress::SignedWebhook;
 use alphorn_engine::{
-    ReadError, Topic, member_details, supervise, token_hash,
+    ReadError, Subscription, Topic, member_details, token_hash,
     view::{EventHead, View, VisibleEvent},
 };
 use alphorn_model::{
@@ -15,6 +15,7 @@ use alphorn_model::{
 };
 use alphorn_payloads::{Body, slack};
 use alphorn_store::{Reader, StoredHook};
+use alphorn_worker::{Backoff, NextRound, Worker};
 use serde_json::{Value, json};
 use tokio::task::{AbortHandle, JoinSet};
 
@@ -47,34 +48,33 @@ const REPLY_BYTES_MAX: usize = 64 << 10;
 
 /// Runs one task for each outgoing hook, until the future is dropped. Only the node with the lease runs this.
 pub async fn run_outgoing(hooks: Hooks) {
-    let (engine, mut changes) = (hooks.engine(), hooks.changes.clone());
-    while engine.read_barrier().await.is_err() {
-        tokio::time::sleep(RETRY_MIN).await;
-    }
-    let mut tasks = JoinSet::new();
-    let mut running: HashMap<(String, Position), AbortHandle> = HashMap::new();
-    loop {
-        changes.mark_unchanged();
-        // Hooks of different rooms that are created at the same time can exceed the limit.
-        let read = engine.read(|reader| Ok(reader.hook_versions(HookKind::Outgoing, 2 * OUTGOING_MAX)?));
-        let Ok(versions) = read.await else {
-            tokio::time::sleep(RETRY_MIN).await;
-            continue;
-        };
-        let mut outdated = std::mem::take(&mut running);
-        for version in versions {
-            let task = outdated.remove(&version).unwrap_or_else(|| {
-                let (hooks, id) = (hooks.clone(), version.0.clone());
-                tasks.spawn(async move { supervise("outgoing hook", || follow(&hooks, &id)).await })
-            });
-            running.insert(version, task);
-        }
-        outdated.values().for_each(AbortHandle::abort);
-        while tasks.try_join_next().is_some() {}
-        if changes.changed().await.is_err() {
-            return;
-        }
-    }
+    hooks.engine().catch_up("outgoing hooks").await;
+
+    let worker = Worker::new("outgoing hooks").on_change(&hooks.changes);
+    let running: HashMap<(String, Position), AbortHandle> = HashMap::new();
+    worker
+        .run_with((&hooks, JoinSet::new(), running), |(hooks, tasks, running)| {
+            Box::pin(async move {
+                // Hooks of different rooms that are created at the same time can exceed the limit.
+                let read = hooks
+                    .engine()
+                    .read(|reader| Ok(reader.hook_versions(HookKind::Outgoing, 2 * OUTGOING_MAX)?));
+                let versions = read.await?;
+
+                let mut outdated = std::mem::take(running);
+                for version in versions {
+                    let task = outdated.remove(&version).unwrap_or_else(|| {
+                        let (hooks, id) = (hooks.clone(), version.0.clone());
+                        tasks.spawn(async move { follow(&hooks, &id).await })
+                    });
+                    running.insert(version, task);
+                }
+                outdated.values().for_each(AbortHandle::abort);
+                while tasks.try_join_next().is_some() {}
+                Ok(NextRound::OnTrigger)
+            })
+        })
+        .await;
 }
 
 /// The result of a round.
@@ -93,36 +93,41 @@ struct Cursor {
 }
 
 async fn follow(hooks: &Hooks, id: &str) {
-    let (mut cursor, mut pause, mut subscription) = (Cursor::default(), RETRY_MIN, None);
-    loop {
-        let (service, name, after) = (hooks.clone(), id.to_owned(), cursor.position);
-        let progress =
-            match hooks.engine().read(move |reader| read_batch(&service, reader, &name, after)).await {
-                Ok(None) => return,
-                Ok(Some(batch)) if subscription.is_none() => {
-                    subscription =
-                        Some(hooks.engine().notifier().subscribe(vec![Topic::room(&batch.stored.hook.room)]));
+    let subscription = OnceLock::<Subscription>::new();
+    let room_changed = || async {
+        match subscription.get() {
+            Some(subscription) => subscription.changed().await,
+            None => pending().await,
+        }
+    };
+    let worker = Worker::new("outgoing hooks")
+        .on(room_changed)
+        .gather(IDLE_PAUSE)
+        .backoff(Backoff::new(RETRY_MIN, RETRY_MAX));
+
+    worker
+        .run_with((hooks, id, &subscription, Cursor::default()), |(hooks, id, subscription, cursor)| {
+            Box::pin(async move {
+                let (service, name, after) = (hooks.clone(), (*id).to_owned(), cursor.position);
+                let batch =
+                    hooks.engine().read(move |reader| read_batch(&service, reader, &name, after)).await?;
+                let Some(batch) = batch else { return Ok(NextRound::Never) };
+
+                if subscription.get().is_none() {
+                    subscription.get_or_init(|| {
+                        hooks.engine().notifier().subscribe(vec![Topic::room(&batch.stored.hook.room)])
+                    });
                     // A message may have arrived between the read and the subscription.
-                    continue;
+                    return Ok(NextRound::Now);
                 }
-                Ok(Some(batch)) => Box::pin(send_batch(hooks, batch, &mut cursor)).await,
-                Err(refusal) => Err(refusal),
-            };
-        if let Err(error) = &progress {
-            tracing::warn!(hook = id, %error, "could not process an outgoing hook, retrying");
-        }
-        match (progress, &subscription) {
-            (Ok(Progress::More), _) => pause = RETRY_MIN,
-            (Ok(Progress::Idle), Some(subscription)) => {
-                tokio::time::sleep(IDLE_PAUSE).await;
-                subscription.changed().await;
-            }
-            _ => {
-                tokio::time::sleep(pause).await;
-                pause = RETRY_MAX.min(2 * pause);
-            }
-        }
-    }
+                Ok(match send_batch(hooks, batch, cursor).await? {
+                    Progress::More => NextRound::Now,
+                    Progress::Idle => NextRound::OnTrigger,
+                    Progress::Failed => NextRound::BackOff,
+                })
+            })
+        })
+        .await;
 }
 
 struct Batch {

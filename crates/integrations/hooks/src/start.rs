@@ -4,9 +4,9 @@ use alphorn_engine::budget::Rate;
 use std::time::Duration;
 
 use alphorn_egress::{Destinations, Egress};
-use alphorn_engine::supervise;
 use alphorn_host::node::Node;
 use alphorn_http::App;
+use alphorn_worker::supervise;
 use anyhow::Context as _;
 use axum::Router;
 

@@ -15,6 +15,7 @@ use std::{collections::HashMap, sync::Arc, time::Duration};
 use alphorn_engine::Engine;
 use alphorn_model::{Position, Refusal, TimestampMs};
 use alphorn_store::InvitationMail;
+use alphorn_worker::{Backoff, NextRound, Worker};
 
 pub use mailer::{Encryption, EventMail, MailError, Mailer, SmtpServer, parse_address};
 pub use oauth::OAuthClient;
@@ -34,19 +35,22 @@ const DEFERRED_MS: TimestampMs = 5 * 60_000;
 
 /// Sends invitations until the future is dropped. Only one node of a cluster runs this.
 pub async fn send_invitations(engine: Engine, mailer: Arc<Mailer>) {
-    let mut deferred = HashMap::new();
-    loop {
-        let applied = engine.notifier().applied();
-        match send_waiting(&engine, &mailer, &mut deferred).await {
-            Ok(()) if deferred.is_empty() => engine.notifier().wait_applied_after(applied).await,
-            Ok(()) => {}
-            Err(error) => {
-                tracing::warn!(%error, "could not send invitations by e-mail, retrying");
-                tokio::time::sleep(RETRY_INTERVAL).await;
-            }
-        }
-        tokio::time::sleep(INTERVAL).await;
-    }
+    let worker = Worker::new("invitations by e-mail").on(|| engine.next_record()).gather(INTERVAL);
+    let worker = worker.error_backoff(Backoff::constant(RETRY_INTERVAL));
+
+    worker
+        .run_with((&engine, mailer, HashMap::new()), |(engine, mailer, deferred)| {
+            Box::pin(async move {
+                send_waiting(engine, mailer, deferred).await?;
+
+                let wait_ms = deferred
+                    .values()
+                    .min()
+                    .map(|retry_at| retry_at.saturating_sub(engine.now_ms()).min(DEFERRED_MS));
+                Ok(wait_ms.map_or(NextRound::OnTrigger, |ms| NextRound::Within(Duration::from_millis(ms))))
+            })
+        })
+        .await;
 }
 
 /// Why no e-mail can be sent now.

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use alphorn_worker::clock::{Instant, sleep_until};
 use parking_lot::Mutex;
-use tokio::time::{Instant, sleep_until};
 
 const MINUTE: Duration = Duration::from_secs(60);
 

@@ -4,11 +4,10 @@
 use std::time::Duration;
 
 use alphorn_model::{Aggregate, Fact, Position, Refusal, Seq, fact::PushFact, feature_level};
-use tokio::time::Instant;
+use alphorn_worker::{NextRound, Worker, clock::Instant};
 
 use crate::queries::Queries as _;
 use crate::{
-    RETRY_INTERVAL,
     delivery::{Deliveries, Sender},
     notification::PusherKey,
     queues::{Batches, Queue},
@@ -26,12 +25,10 @@ const PUSHERS_MAX: usize = 2_000;
 pub(crate) async fn resume(deliveries: &Deliveries, cursor: Seq) {
     let (sender, mut after) = (&deliveries.sender, Position::START);
     loop {
-        let Ok(pushers) =
-            sender.engine.read(move |reader| Ok(reader.delayed_pushers(after, PUSHERS_MAX)?)).await
-        else {
-            tokio::time::sleep(RETRY_INTERVAL).await;
-            continue;
+        let read = || async move {
+            Ok(sender.engine.read(move |reader| Ok(reader.delayed_pushers(after, PUSHERS_MAX)?)).await?)
         };
+        let pushers = Worker::new("waiting push notifications").until_ok(read).await;
         let Some(last) = pushers.last() else { return };
         after = last.position;
         for pusher in pushers {
@@ -47,14 +44,19 @@ pub(crate) async fn resume(deliveries: &Deliveries, cursor: Seq) {
 
 /// Keeps the log up to date, until the future is dropped.
 pub(crate) async fn record(sender: &Sender) {
-    let mut unwritten = Vec::new();
-    loop {
-        tokio::time::sleep(INTERVAL).await;
-        if let Err(error) = write_changes(sender, &mut unwritten).await {
-            tracing::warn!(%error, "could not record which push notifications wait, retrying");
-            tokio::time::sleep(RETRY_INTERVAL).await;
-        }
-    }
+    let worker = Worker::new("waiting push notifications").on_notify(&sender.queued);
+
+    worker
+        .run_with((sender, Vec::new()), |(sender, unwritten)| {
+            Box::pin(async move {
+                if unwritten.is_empty() && sender.queues.lock().by_pusher.is_empty() {
+                    return Ok(NextRound::OnTrigger);
+                }
+                write_changes(sender, unwritten).await?;
+                Ok(NextRound::After(INTERVAL))
+            })
+        })
+        .await;
 }
 
 /// Returns what the log has to learn about a queue. From then on, the queue acts as if the log knew it.
@@ -74,8 +76,7 @@ fn change(queue: &mut Queue, now: Instant) -> Option<PushFact> {
 
 /// `unwritten` has the facts that are not on the log yet, each with the batches that wait for it.
 async fn write_changes(sender: &Sender, unwritten: &mut Vec<(Fact, Batches)>) -> Result<(), Refusal> {
-    let is_idle = unwritten.is_empty() && sender.queues.lock().by_pusher.is_empty();
-    if is_idle || sender.engine.feature_level().await? < feature_level::THIRD {
+    if sender.engine.feature_level().await? < feature_level::THIRD {
         return Ok(());
     }
     if unwritten.is_empty() {

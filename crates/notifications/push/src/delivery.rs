@@ -4,9 +4,13 @@ use std::{sync::Arc, time::Duration};
 
 use alphorn_egress::Egress;
 use alphorn_engine::{Engine, push::is_listed_service};
+use alphorn_worker::{activity, clock, clock::Instant};
 use futures_util::{StreamExt as _, stream::FuturesUnordered};
 use parking_lot::Mutex;
-use tokio::{sync::Semaphore, task::JoinSet, time::Instant};
+use tokio::{
+    sync::{Notify, Semaphore},
+    task::JoinSet,
+};
 
 use crate::{
     AGE_MS_MAX, RETRY_INTERVAL, Settings,
@@ -25,6 +29,8 @@ const READ_ATTEMPTS: usize = 12;
 
 /// What the tasks share.
 pub(crate) struct Sender {
+    /// Notified when a pusher gets a queue.
+    pub(crate) queued: Notify,
     pub(crate) engine: Engine,
     pub(crate) queues: Mutex<Queues>,
     egress: Arc<Egress>,
@@ -42,7 +48,15 @@ pub(crate) struct Deliveries {
 impl Deliveries {
     pub(crate) fn new(engine: Engine, egress: Arc<Egress>, settings: Settings) -> Self {
         let (queues, reads) = (Mutex::new(Queues::new(settings.queue_bytes_max)), Semaphore::new(READS_MAX));
-        let sender = Sender { engine, queues, egress, lanes: Lanes::default(), reads, settings };
+        let sender = Sender {
+            engine,
+            queues,
+            egress,
+            lanes: Lanes::default(),
+            reads,
+            settings,
+            queued: Notify::new(),
+        };
         Self { sender: Arc::new(sender), tasks: Mutex::default() }
     }
 
@@ -57,6 +71,8 @@ impl Deliveries {
 
     /// Starts the task of a pusher.
     pub(crate) fn start(&self, key: PusherKey) {
+        self.sender.queued.notify_one();
+
         let mut tasks = self.tasks.lock();
         while tasks.try_join_next().is_some() {}
         tasks.spawn(Arc::clone(&self.sender).run(key));
@@ -72,12 +88,11 @@ impl Sender {
                 Step::Send(entry, is_failing) => attempts.push(self.attempt(*entry, is_failing)),
                 Step::Read(range) => Box::pin(self.restore(&key, range)).await,
                 Step::Wait(changed, until) => {
-                    let pause =
-                        until.map_or(Duration::MAX, |until| until.saturating_duration_since(Instant::now()));
+                    let pause = until.map_or(Duration::MAX, |until| until - Instant::now());
                     tokio::select! {
                         Some(()) = attempts.next() => {}
                         () = changed.notified() => {}
-                        () = tokio::time::sleep(pause) => {}
+                        () = clock::sleep(pause) => {}
                     }
                 }
                 Step::End => return,
@@ -94,13 +109,14 @@ impl Sender {
                 return self.queues.lock().restore(key, range, notifications);
             }
             drop(turn);
-            tokio::time::sleep(RETRY_INTERVAL).await;
+            clock::sleep(RETRY_INTERVAL).await;
         }
         self.settings.statistics.count_drop("", "the notifications that a device has missed cannot be read");
         self.queues.lock().restore(key, range, Vec::new());
     }
 
     async fn attempt(&self, entry: Entry, is_failing: bool) {
+        let _working = activity::working();
         let kind = match entry.round {
             0 if is_failing => Kind::AfterFailure,
             0 => Kind::New,

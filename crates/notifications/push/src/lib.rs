@@ -16,7 +16,7 @@ pub mod start;
 mod statistics;
 mod unconfirmed;
 
-use std::{ops::Range, path::PathBuf, sync::Arc, time::Duration};
+use std::{ops::Range, sync::Arc, time::Duration};
 
 use alphorn_egress::Egress;
 use alphorn_engine::{
@@ -26,8 +26,9 @@ use alphorn_engine::{
 };
 use alphorn_model::{Record, Refusal, Seq};
 use alphorn_store::PushRoute;
-use futures_util::{FutureExt as _, future::BoxFuture};
-use tokio::time::Instant;
+use alphorn_worker::{Cursor, Cursors, NextRound, Outcome, Worker, clock, clock::Instant};
+use parking_lot::Mutex;
+use tokio::sync::Notify;
 
 use delivery::Deliveries;
 use notification::Notification;
@@ -41,17 +42,11 @@ const NOTIFICATION_BATCH_BYTES_MAX: usize = 4 << 20;
 /// How long a notification is tried, and how old an event can be after an interruption.
 const AGE_MS_MAX: u64 = 24 * 3_600_000;
 
-/// Stores the position of a follower in the log.
-pub trait Cursor: Send + Sync + 'static {
-    /// Loads the position; `None` if none was saved yet.
-    fn load(&self) -> BoxFuture<'_, Result<Option<Seq>, CursorError>>;
+/// The key of the cursor.
+const CURSOR: &str = "push.cursor";
 
-    /// Saves the position.
-    fn save(&self, position: Seq) -> BoxFuture<'_, Result<(), CursorError>>;
-}
-
-/// Why a cursor could not be loaded or saved.
-pub type CursorError = Box<dyn std::error::Error + Send + Sync>;
+/// If the cursor is damaged, the notifications of this many records are repeated. It is rarely more than seconds behind.
+const RECORDS_REPEATED: Seq = 1_000;
 
 /// The shortest time between two saves of the cursor. After a restart, the notifications of this time can be repeated.
 const SAVE_INTERVAL: Duration = Duration::from_secs(1);
@@ -79,57 +74,93 @@ pub struct Settings {
 }
 
 /// Follows the log until it is dropped.
-pub async fn follow(engine: Engine, egress: Arc<Egress>, cursor: Arc<dyn Cursor>, settings: Settings) {
+pub async fn follow(engine: Engine, egress: Arc<Egress>, cursors: Arc<dyn Cursors>, settings: Settings) {
     let deliveries = Deliveries::new(engine.clone(), egress, settings);
-    let position = loop {
-        match cursor.load().await {
-            Ok(position) => break position.unwrap_or_else(|| engine.notifier().applied()),
-            Err(error) => {
-                tracing::warn!(%error, "could not load the push cursor, retrying");
-                tokio::time::sleep(RETRY_INTERVAL).await;
-            }
-        }
-    };
+    let load = || async { Ok(Cursor::load(&cursors, CURSOR).await?) };
+    let (cursor, saved) = Worker::new("cursor of push notifications").until_ok(load).await;
+
+    let applied = engine.notifier().applied();
+    let position = saved.map_or(Ok(applied), |text| text.trim().parse()).unwrap_or_else(|_| {
+        tracing::warn!("the push cursor is damaged: the latest notifications are sent again");
+        applied.saturating_sub(RECORDS_REPEATED)
+    });
     backlog::resume(&deliveries, position).await;
-    tokio::join!(backlog::record(&deliveries.sender), follow_from(&engine, &deliveries, &*cursor, position));
+
+    let progress = Mutex::new((position, UnconfirmedBatches::default()));
+    let moved = Notify::new();
+    let badges = Arc::new(Badges::new(PushRoute::External, position));
+    let follower = Follower {
+        engine: &engine,
+        deliveries: &deliveries,
+        badges,
+        progress: &progress,
+        moved: &moved,
+        without_pushers_at: None,
+    };
+    tokio::join!(
+        Worker::new("push notifications")
+            .on(|| engine.next_record())
+            .run_with(follower, |follower| Box::pin(follower.round())),
+        save_cursor(cursor, &progress, &moved),
+        backlog::record(&deliveries.sender),
+    );
 }
 
-async fn follow_from(engine: &Engine, deliveries: &Deliveries, cursor: &dyn Cursor, mut position: Seq) {
-    let badges = Arc::new(Badges::new(PushRoute::External, position));
-    // The record at which the server had no pusher, if it had none at the last look.
-    let mut without_pushers_at = None;
-    let (mut saved, mut next_save) = (None, Instant::now());
-    let mut unconfirmed = UnconfirmedBatches::default();
-    loop {
-        if saved != Some(position) && Instant::now() >= next_save {
-            let confirmed = unconfirmed.oldest(Instant::now()).unwrap_or(position);
-            if saved != Some(confirmed)
-                && let Err(error) = cursor.save(confirmed).await
-            {
-                tracing::warn!(%error, "could not save the push cursor: some pushes may be repeated after a restart");
-            }
-            (saved, next_save) = (Some(confirmed), Instant::now() + SAVE_INTERVAL);
+/// The last record that was processed, and the batches before it whose notifications may still wait.
+type SharedProgress = Mutex<(Seq, UnconfirmedBatches)>;
+
+/// The worker that turns records into notifications.
+struct Follower<'a> {
+    engine: &'a Engine,
+    deliveries: &'a Deliveries,
+    badges: Arc<Badges>,
+    progress: &'a SharedProgress,
+    moved: &'a Notify,
+    /// The record at which the server had no pusher, if it had none in the last round.
+    without_pushers_at: Option<Seq>,
+}
+
+impl Follower<'_> {
+    async fn round(&mut self) -> Outcome {
+        let position = self.progress.lock().0;
+        let applied = self.engine.notifier().applied();
+        if applied <= position {
+            return Ok(NextRound::OnTrigger);
         }
-        tokio::select! {
-            () = engine.notifier().wait_applied_after(position) => {}
-            () = tokio::time::sleep_until(next_save), if saved != Some(position) => continue,
+
+        let mut done = applied;
+        if !self.without_pushers_at.is_some_and(|seq| self.engine.store().are_pushers_unchanged(seq)) {
+            let batch = self.progress.lock().1.start(position, Instant::now());
+            let Progress { up_to, has_pushers } =
+                process_batch(self.engine, self.deliveries, &self.badges, position, batch).await?;
+            (done, self.without_pushers_at) = (up_to, (!has_pushers).then_some(up_to));
         }
-        let applied = engine.notifier().applied();
-        if without_pushers_at.is_some_and(|seq| engine.store().are_pushers_unchanged(seq)) {
-            position = applied;
-            continue;
-        }
-        let batch = unconfirmed.start(position, Instant::now());
-        match process_batch(engine, deliveries, &badges, position, batch).await {
-            Ok(Progress { up_to, has_pushers }) => {
-                (position, without_pushers_at) = (up_to, (!has_pushers).then_some(up_to));
-            }
-            Err(error) => {
-                tracing::warn!(%error, "push could not read the log, retrying");
-                tokio::time::sleep(RETRY_INTERVAL).await;
-            }
-        }
+
+        self.progress.lock().0 = done;
+        self.moved.notify_one();
+        Ok(NextRound::OnTrigger.or_now_if(done < applied))
     }
+}
+
+/// Saves the position before which all notifications are confirmed. A slow disk does not delay notifications.
+async fn save_cursor(cursor: Cursor, progress: &SharedProgress, moved: &Notify) {
+    let worker = Worker::new("cursor of push notifications").on_notify(moved).gather(SAVE_INTERVAL);
+
+    worker
+        .run_with((cursor, progress, None), |(cursor, progress, saved)| {
+            Box::pin(async move {
+                let (position, confirmed) = {
+                    let (position, unconfirmed) = &mut *progress.lock();
+                    (*position, unconfirmed.oldest(Instant::now()).unwrap_or(*position))
+                };
+                if *saved != Some(confirmed) {
+                    cursor.save(confirmed.to_string()).await?;
+                    *saved = Some(confirmed);
+                }
+                Ok(if confirmed == position { NextRound::OnTrigger } else { NextRound::After(SAVE_INTERVAL) })
+            })
+        })
+        .await;
 }
 
 /// The result of a batch.
@@ -177,7 +208,7 @@ async fn process_record(
     let mut outcome = collect_notifications(engine, badges, records, index..index + 1).await;
     if outcome.is_err() {
         // The failure may have been temporary.
-        tokio::time::sleep(RECORD_RETRY_INTERVAL).await;
+        clock::sleep(RECORD_RETRY_INTERVAL).await;
         outcome = collect_notifications(engine, badges, records, index..index + 1).await;
     }
     match (outcome, records.get(index)) {
@@ -216,29 +247,4 @@ async fn collect_notifications(
             Ok((all, range.end))
         })
         .await
-}
-
-/// A cursor in a file, for a single server.
-pub struct FileCursor(pub PathBuf);
-
-impl Cursor for FileCursor {
-    fn load(&self) -> BoxFuture<'_, Result<Option<Seq>, CursorError>> {
-        async {
-            match tokio::fs::read_to_string(&self.0).await {
-                Ok(text) => Ok(text.trim().parse().ok()),
-                Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
-                Err(error) => Err(error.into()),
-            }
-        }
-        .boxed()
-    }
-
-    fn save(&self, position: Seq) -> BoxFuture<'_, Result<(), CursorError>> {
-        async move {
-            let temporary = self.0.with_extension("new");
-            tokio::fs::write(&temporary, position.to_string()).await?;
-            Ok(tokio::fs::rename(&temporary, &self.0).await?)
-        }
-        .boxed()
-    }
 }

@@ -7,7 +7,8 @@ mod tests;
 use std::{cmp::Reverse, collections::HashMap, sync::Arc, time::Duration};
 
 use alphorn_model::{Position, fact::GatewayFailure};
-use tokio::{sync::Notify, time::Instant};
+use alphorn_worker::clock::Instant;
+use tokio::sync::Notify;
 
 use crate::{
     notification::{LogRange, Notification, PusherKey, QUEUE_LENGTH_MAX},

@@ -22,8 +22,9 @@ pub mod start;
 mod status;
 mod subscriber;
 
-use alphorn_engine::{push::ENDPOINT_PATH, supervise};
+use alphorn_engine::push::ENDPOINT_PATH;
 use alphorn_http::App;
+use alphorn_worker::supervise;
 use axum::{
     Extension, Router,
     routing::{any, get, post},

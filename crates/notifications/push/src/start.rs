@@ -6,39 +6,18 @@ use std::time::Duration;
 use alphorn_egress::Egress;
 use alphorn_host::metrics::label;
 use alphorn_host::node::Node;
-use alphorn_log::jetstream::leases::Leases;
-use alphorn_model::Seq;
 use anyhow::Context as _;
-use futures_util::FutureExt as _;
-use futures_util::future::BoxFuture;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::registry::Registry;
 
 use crate::alerts::AlertLookup;
-use crate::{Cursor, CursorError, FileCursor, Settings, Statistics, follow};
+use crate::{Settings, Statistics, follow};
 
 /// The name of the lease.
 const NAME: &str = "push";
 /// The timeout of requests to push gateways.
 const TIMEOUT: Duration = Duration::from_secs(30);
-
-/// The cursor of push notifications in a cluster, which all nodes share.
-struct ClusterCursor {
-    leases: Leases,
-    /// The name of the lease.
-    name: &'static str,
-}
-
-impl Cursor for ClusterCursor {
-    fn load(&self) -> BoxFuture<'_, Result<Option<Seq>, CursorError>> {
-        self.leases.load_cursor(self.name).boxed()
-    }
-
-    fn save(&self, at: Seq) -> BoxFuture<'_, Result<(), CursorError>> {
-        self.leases.save_cursor(self.name, at).boxed()
-    }
-}
 
 /// Starts the follower. `web_push_services` are the hosts that browsers can name.
 pub fn start(
@@ -57,12 +36,9 @@ pub fn start(
         web_push_services: web_push_services.into(),
     };
     node.metrics.collect(move |registry| register(registry, &statistics));
-    let cursor: Arc<dyn Cursor> = match node.leases() {
-        Some(leases) => Arc::new(ClusterCursor { leases, name: NAME }),
-        None => Arc::new(FileCursor(config.data_dir.join("push.cursor"))),
-    };
+    let cursors = node.position_cursors();
     node.start_on_one_node(NAME, move |engine| {
-        follow(engine, Arc::clone(&egress), Arc::clone(&cursor), settings.clone())
+        follow(engine, Arc::clone(&egress), Arc::clone(&cursors), settings.clone())
     });
     Ok(())
 }

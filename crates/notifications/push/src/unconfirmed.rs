@@ -7,7 +7,7 @@ use std::{
 };
 
 use alphorn_model::Seq;
-use tokio::time::Instant;
+use alphorn_worker::clock::Instant;
 
 /// How long a batch holds the cursor back if the log cannot record a backlog, as before an upgrade is finalised. A restart
 /// repeats the later notifications of all users, so one unreachable gateway must not hold it for long.

@@ -4,7 +4,7 @@
 
 use std::{fmt, io, path::PathBuf, sync::Arc, time::Duration};
 
-use alphorn_engine::{Engine, supervise};
+use alphorn_engine::Engine;
 use alphorn_host::checks::Check;
 use alphorn_host::data_dir::{FETCHING_FILES, read_text};
 use alphorn_host::doctor::Finding;
@@ -13,6 +13,7 @@ use alphorn_maintenance::files::FileStore;
 use alphorn_media::storage::{SharedStore, SharedStoreReader};
 use alphorn_media::{BlobKey, StorageError};
 use alphorn_store::MediaRow;
+use alphorn_worker::{NextRound, Worker};
 use bytes::Bytes;
 use futures_util::future::{BoxFuture, try_join_all};
 use futures_util::{FutureExt as _, StreamExt as _, stream};
@@ -55,8 +56,7 @@ impl Backups {
             *self.file_restore.progress.lock() = Some(FileProgress::default());
         }
 
-        let backups = self.clone();
-        tokio::spawn(supervise("restore of files", move || backups.clone().follow_orders()));
+        tokio::spawn(self.clone().follow_orders());
 
         let check = Check::often(CHECK, "backups.md#files-come-back-later").local();
         node.checks.add(check, &self.file_restore, |restore| async move {
@@ -94,16 +94,14 @@ impl Backups {
     }
 
     async fn follow_orders(self) {
-        loop {
-            match Box::pin(self.fetch_files()).await {
-                Ok(()) => self.file_restore.ordered.notified().await,
-                Err(error) => {
-                    tracing::debug!(%error, "could not fetch files from the backup, retrying");
-                    self.file_restore.progress.lock().get_or_insert_default().error = Some(error.to_string());
-                    drop(tokio::time::timeout(RETRY_INTERVAL, self.file_restore.ordered.notified()).await);
-                }
-            }
-        }
+        let round = || async {
+            let Err(error) = self.fetch_files().await else { return Ok(NextRound::OnTrigger) };
+
+            tracing::debug!(%error, "could not fetch files from the backup, retrying");
+            self.file_restore.progress.lock().get_or_insert_default().error = Some(error.to_string());
+            Ok(NextRound::Within(RETRY_INTERVAL))
+        };
+        Worker::new("restore of files").on_notify(&self.file_restore.ordered).run(round).await;
     }
 
     async fn fetch_files(&self) -> Result<()> {

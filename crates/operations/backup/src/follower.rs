@@ -15,6 +15,7 @@ use std::{
 
 use alphorn_engine::Engine;
 use alphorn_model::{TimestampMs, secret};
+use alphorn_worker::{Backoff, NextRound, Worker};
 use flate2::Compression;
 use futures_util::{
     FutureExt as _,
@@ -130,19 +131,18 @@ impl Follower {
     }
 
     async fn repeat(&self, task: &str, pause: Duration, pause_max: Duration, step: Step) {
-        let mut next_pause = pause;
-        loop {
-            let hurry = self.backups.hurry.notified();
+        let round = || async {
             let result = step(self).await;
             self.note(task, result.as_ref().err());
             self.save().await;
-            next_pause = if result.is_ok() { pause } else { (next_pause * 2).min(pause_max) };
-            match result {
-                Ok(Next::Now) => {}
-                Ok(Next::Later) => drop(tokio::time::timeout(next_pause, hurry).await),
-                Err(_) => tokio::time::sleep(next_pause).await,
-            }
-        }
+            Ok(result
+                .map_or(NextRound::BackOff, |next| NextRound::Within(pause).or_now_if(next == Next::Now)))
+        };
+        Worker::new("backups")
+            .on_notify(&self.backups.hurry)
+            .backoff(Backoff::new(pause * 2, pause_max))
+            .run(round)
+            .await;
     }
 
     /// Records whether a task fails, and logs changes.

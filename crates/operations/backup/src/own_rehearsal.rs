@@ -6,9 +6,9 @@ use std::time::Duration;
 use alphorn_host::backend::DATABASE;
 use alphorn_host::data_dir::make_private_folder;
 use alphorn_model::TimestampMs;
+use alphorn_worker::clock::Instant;
 use anyhow::Context as _;
 use tokio::process::Command;
-use tokio::time::Instant;
 use zeroize::Zeroizing;
 
 use crate::{
@@ -42,7 +42,7 @@ impl Backups {
         // An interrupted rehearsal leaves an unencrypted copy.
         drop(tokio::fs::remove_dir_all(self.host.data_dir().join(WORK_FOLDER)).await);
         let last_attempt = &parking_lot::Mutex::new(None::<Instant>);
-        self.observe(|status| async move {
+        self.observe("rehearsals of backups", |status| async move {
             let pause = if status.last_success_outdated { RENEWAL_INTERVAL } else { RETRY_INTERVAL };
             let is_resting = last_attempt.lock().is_some_and(|at| at.elapsed() < pause);
             if is_resting || !is_due(&status, self.engine.now_ms()) {

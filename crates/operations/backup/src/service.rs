@@ -3,12 +3,13 @@
 use std::sync::{Arc, atomic::AtomicBool};
 use std::{io, os::unix::fs::MetadataExt as _, path::Path, time::Duration};
 
-use alphorn_engine::{AdministratorAlerts, Cursors, Engine};
+use alphorn_engine::{AdministratorAlerts, Engine};
 use alphorn_media::storage::Storage;
 use alphorn_model::{
     Aggregate, Fact, Refusal,
     fact::{Actor, AdministrationFact, AuditAction},
 };
+use alphorn_worker::{Backoff, Cursors, NextRound, Worker};
 use serde_json::{Map, Value};
 use tokio::sync::{Notify, watch};
 
@@ -23,7 +24,10 @@ use crate::{
     status::Status,
 };
 
-pub(crate) const RETRY_INTERVAL: Duration = Duration::from_secs(2);
+pub(crate) const RETRY: Backoff = Backoff::constant(Duration::from_secs(2));
+
+/// How often the status is read without a plan.
+const IDLE_INTERVAL: Duration = Duration::from_secs(3_600);
 
 /// The most rehearsals of each result in a status.
 const REHEARSALS_MAX: usize = 100;
@@ -64,27 +68,10 @@ pub struct Backups {
 }
 
 fn changes_of(engine: &Engine) -> watch::Receiver<()> {
-    let (sender, receiver) = watch::channel(());
-    engine.notifier().add_record_hook(move |record| {
-        let is_relevant = |fact: &Fact| match fact {
-            Fact::Administration(AdministrationFact::Acted(action)) => action.area() == "backup",
-            fact => matches!(fact, Fact::Log(_)),
-        };
-        if record.facts.iter().any(is_relevant) {
-            sender.send_replace(());
-        }
-    });
-    receiver
-}
-
-/// Waits for a change, but at most for `timeout`.
-pub(crate) async fn wait(changes: &mut watch::Receiver<()>, timeout: Option<Duration>) {
-    let change = async {
-        if changes.changed().await.is_err() {
-            std::future::pending::<()>().await;
-        }
-    };
-    drop(tokio::time::timeout(timeout.unwrap_or(Duration::from_secs(3_600)), change).await);
+    engine.changes(|fact| match fact {
+        Fact::Administration(AdministrationFact::Acted(action)) => action.area() == "backup",
+        fact => matches!(fact, Fact::Log(_)),
+    })
 }
 
 impl Backups {
@@ -98,19 +85,18 @@ impl Backups {
             alphorn_egress::set_muted(is_muted);
             Ok(is_muted)
         }
-        let (mut changes, engine) = (changes_of(engine), engine.clone());
+        let (changes, engine) = (changes_of(engine), engine.clone());
         if update(&engine).await? {
             tracing::warn!(
                 "this server was restored and is mute: check it, then run `alphorn backup resume`"
             );
         }
         tokio::spawn(async move {
-            loop {
-                wait(&mut changes, None).await;
-                while update(&engine).await.is_err() {
-                    tokio::time::sleep(RETRY_INTERVAL).await;
-                }
-            }
+            let round = || async {
+                update(&engine).await?;
+                Ok(NextRound::OnTrigger)
+            };
+            Worker::new("end of the mute state").on_change(&changes).error_backoff(RETRY).run(round).await;
         });
         Ok(())
     }
@@ -168,16 +154,18 @@ impl Backups {
     }
 
     /// Passes the status to a function whenever it may have changed, until the future is dropped.
-    pub async fn observe<F: Future<Output = ()>>(&self, mut observer: impl FnMut(Status) -> F) {
-        let mut changes = self.changes.clone();
-        loop {
-            let mut timeout = Some(RETRY_INTERVAL);
-            if let Ok(status) = self.status_with(1).await {
-                timeout = status.plan.as_ref().map(|plan| Duration::from_secs(plan.interval_seconds.into()));
-                observer(status).await;
-            }
-            wait(&mut changes, timeout).await;
-        }
+    pub async fn observe<F: Future<Output = ()> + Send>(
+        &self,
+        name: &'static str,
+        observer: impl Fn(Status) -> F + Sync,
+    ) {
+        let round = || async {
+            let status = self.status_with(1).await?;
+            let interval = status.plan.as_ref().map(|plan| Duration::from_secs(plan.interval_seconds.into()));
+            observer(status).await;
+            Ok(NextRound::Every(interval.unwrap_or(IDLE_INTERVAL)))
+        };
+        Worker::new(name).on_change(&self.changes).error_backoff(RETRY).run(round).await;
     }
 
     /// Starts backups, or changes or confirms their plan.

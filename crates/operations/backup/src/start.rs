@@ -93,7 +93,7 @@ pub fn start(node: &Node, alerts: Arc<dyn alphorn_engine::AdministratorAlerts>) 
             *reported.lock() = status;
             std::future::ready(())
         };
-        observed.observe(update).await;
+        observed.observe("metrics of backups", update).await;
     });
     backups.start_file_restore(node);
     let rehearsing = backups.clone();
@@ -123,7 +123,7 @@ async fn allow_trimming(backups: &Backups, leases: &Leases) {
             reported.store(status.records, Ordering::Relaxed);
         }
     };
-    backups.observe(report).await;
+    backups.observe("position of backups", report).await;
 }
 
 /// The requests of `alphorn backup` on the control socket.

@@ -3,8 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use alphorn_engine::Cursors;
 use alphorn_model::{Position, Seq, TimestampMs};
+use alphorn_worker::Cursors;
 use serde::{Deserialize, Serialize};
 
 use crate::{

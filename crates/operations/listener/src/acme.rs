@@ -114,7 +114,7 @@ impl AcmeClient {
                 delay = retry_delay;
                 retry_delay = (retry_delay * RETRY_DELAY_FACTOR).min(DELAY_MAX);
             }
-            let _elapsed = tokio::time::timeout(delay.min(DELAY_MAX), reload.recv()).await;
+            alphorn_worker::clock::timeout(delay.min(DELAY_MAX), reload.recv()).await;
         }
     }
 

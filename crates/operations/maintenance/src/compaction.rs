@@ -15,6 +15,7 @@ use alphorn_log::LogError;
 use alphorn_log::jetstream::{ClusterHandle, REPLAY_WINDOW, State};
 use alphorn_model::{Clock as _, Seq, SystemClock, TimestampMs};
 use alphorn_store::{CompactionLimit, Store, maintenance};
+use alphorn_worker::{NextRound, Worker, activity};
 use anyhow::Context as _;
 use serde_json::json;
 use tokio::sync::watch;
@@ -61,10 +62,9 @@ where
         })))
     });
     tokio::spawn(after_unmute(async move {
-        sleep(FIRST_PAUSE).await;
-        loop {
+        let round = || async {
             if let Some(cluster) = &cluster {
-                wait_until_caught_up(cluster).await;
+                activity::rest(wait_until_caught_up(cluster)).await;
             }
 
             let attempt = async {
@@ -79,8 +79,9 @@ where
                 .await
                 .inspect_err(|error| tracing::warn!(%error, "could not compact the log, retrying"));
             failure.send_replace(result.as_ref().err().map(ToString::to_string));
-            sleep(if matches!(result, Ok(true)) { INTERVAL } else { RETRY_INTERVAL }).await;
-        }
+            Ok(NextRound::After(if matches!(result, Ok(true)) { INTERVAL } else { RETRY_INTERVAL }))
+        };
+        Worker::new("compaction").first_after(FIRST_PAUSE).run(round).await;
     }));
 }
 

@@ -9,15 +9,15 @@ mod setting;
 mod sweep;
 
 use std::sync::Arc;
-use std::time::Duration;
 
-use alphorn_engine::{Engine, supervise};
+use alphorn_engine::Engine;
 use alphorn_host::node::{Node, after_unmute};
 use alphorn_host::os;
 use alphorn_media::storage::Storage;
 use alphorn_model::fact::AdministrationFact;
 use alphorn_model::{Fact, Refusal};
-use tokio::sync::{Mutex, Notify};
+use alphorn_worker::{NextRound, Worker};
+use tokio::sync::Mutex;
 
 use self::bucket::BucketFiles;
 pub use self::setting::FileStore;
@@ -26,7 +26,6 @@ pub use self::setting::FileStore;
 pub const CACHE_BYTES_MAX: u64 = 512 << 20;
 /// The cache takes at most this part of the disk.
 const CACHE_DISK_DIVISOR: u64 = 20;
-const RETRY_INTERVAL: Duration = Duration::from_secs(2);
 
 /// What an administrator does about missing or damaged files.
 pub const LOST_FILES_REMEDY: &str =
@@ -61,9 +60,8 @@ impl Files {
             applied: Arc::default(),
         };
 
-        let changed = changes_of(&node.engine);
         files.apply().await?;
-        tokio::spawn(files.clone().follow(changed));
+        tokio::spawn(files.clone().follow());
 
         let disk_bytes = os::disk_space(&node.config.data_dir).map_or(u64::MAX, |(_, total)| total);
         let cache = files.storage.clone();
@@ -71,8 +69,7 @@ impl Files {
             async move { cache.limit_cache(CACHE_BYTES_MAX.min(disk_bytes / CACHE_DISK_DIVISOR)).await },
         );
 
-        let sweeper = Arc::new(sweep::Sweeper::new(node));
-        tokio::spawn(after_unmute(supervise("unused files", move || Arc::clone(&sweeper).run())));
+        tokio::spawn(after_unmute(sweep::Sweeper::new(node).run()));
 
         doctor::add_check(node, &files);
         Ok(files)
@@ -92,18 +89,22 @@ impl Files {
         ids.await
     }
 
-    async fn follow(self, changed: Arc<Notify>) {
-        loop {
-            let is_muted = self.applied.lock().await.is_muted;
-            tokio::select! {
-                () = changed.notified() => {}
-                () = alphorn_egress::wait_until_unmuted(), if is_muted => {}
+    async fn follow(self) {
+        let unmuted = || async {
+            if !self.applied.lock().await.is_muted {
+                std::future::pending::<()>().await;
             }
-
-            while self.apply().await.is_err() {
-                tokio::time::sleep(RETRY_INTERVAL).await;
-            }
-        }
+            alphorn_egress::wait_until_unmuted().await;
+        };
+        let round = || async {
+            self.apply().await?;
+            Ok(NextRound::OnTrigger)
+        };
+        Worker::new("storage of files")
+            .on_change(&self.engine.changes(is_change))
+            .on(unmuted)
+            .run(round)
+            .await;
     }
 
     /// Gives the storage the buckets of the current setting, and returns it.
@@ -130,18 +131,8 @@ impl Files {
     }
 }
 
-fn changes_of(engine: &Engine) -> Arc<Notify> {
-    let changed = Arc::new(Notify::new());
-    let is_change = |fact: &Fact| matches!(fact, Fact::Administration(AdministrationFact::SettingsChanged { changes }) if changes.contains_key(setting::NAME));
-
-    let notified = Arc::clone(&changed);
-    engine.notifier().add_record_hook(move |record| {
-        if record.facts.iter().any(is_change) {
-            notified.notify_one();
-        }
-    });
-
-    changed
+fn is_change(fact: &Fact) -> bool {
+    matches!(fact, Fact::Administration(AdministrationFact::SettingsChanged { changes }) if changes.contains_key(setting::NAME))
 }
 
 /// Returns a size as people read it.

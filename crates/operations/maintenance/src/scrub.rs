@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use alphorn_config::time::format_time;
-use alphorn_engine::{Engine, supervise};
+use alphorn_engine::Engine;
 use alphorn_host::backend::DATABASE;
 use alphorn_host::checks::Check;
 use alphorn_host::data_dir::{FETCHING_FILES, read_text, write_file};
@@ -20,10 +20,10 @@ use alphorn_media::storage::Storage;
 use alphorn_model::TimestampMs;
 use alphorn_store::maintenance::{DatabaseProbe, probe_database};
 use alphorn_store::{Scrub, ScrubCursor, StoreError};
+use alphorn_worker::{Backoff, NextRound, Worker, activity, clock};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::task::spawn_blocking;
-use tokio::time::sleep;
 
 use crate::store::remedy;
 
@@ -130,7 +130,7 @@ pub fn start(node: &Node) {
 
     let check = Check::often(CHECK, RUNBOOK).local();
     node.checks.add(check, &scrubber, |scrubber| async move { Ok(Vec::from_iter(scrubber.finding())) });
-    tokio::spawn(supervise("scrub", move || Arc::clone(&scrubber).run()));
+    tokio::spawn(scrubber.run());
 }
 
 impl Scrubber {
@@ -144,26 +144,29 @@ impl Scrubber {
     }
 
     async fn run(self: Arc<Self>) {
-        sleep(FIRST_PAUSE).await;
+        clock::sleep(FIRST_PAUSE).await;
         self.begin_pass();
 
-        let mut saved = State::default();
-        loop {
-            if self.is_regular_pass_due() {
-                self.begin_pass();
-            }
+        Worker::new("scrub")
+            .error_backoff(Backoff::constant(ROUND))
+            .run_with((self, State::default()), |(scrubber, saved)| {
+                Box::pin(async move {
+                    for key in scrubber.storage.lost() {
+                        drop(scrubber.storage.verify(&key, true).await);
+                    }
+                    if scrubber.is_regular_pass_due() {
+                        scrubber.begin_pass();
+                    }
 
-            let began = Instant::now();
-            if let Err(error) = self.work_until(began + ROUND).await {
-                tracing::debug!(%error, "could not continue the scrub, retrying");
-            }
-            self.save(&mut saved).await;
-            sleep(ROUND.saturating_sub(began.elapsed())).await;
+                    let end = clock::Instant::now() + ROUND;
+                    let result = scrubber.work_until(end).await;
+                    scrubber.save(saved).await;
 
-            for key in self.storage.lost() {
-                drop(self.storage.verify(&key, true).await);
-            }
-        }
+                    result?;
+                    Ok(NextRound::After(end - clock::Instant::now()))
+                })
+            })
+            .await;
     }
 
     fn is_regular_pass_due(&self) -> bool {
@@ -184,10 +187,10 @@ impl Scrubber {
         pass.database.get_or_insert_default();
     }
 
-    async fn work_until(&self, deadline: Instant) -> anyhow::Result<()> {
+    async fn work_until(&self, deadline: clock::Instant) -> anyhow::Result<()> {
         let mut open = None;
 
-        while Instant::now() < deadline && self.engine.store().damage().is_none() {
+        while clock::Instant::now() < deadline && self.engine.store().damage().is_none() {
             let Some(mut pass) = self.state.lock().pass.clone() else { break };
             let began = Instant::now();
 
@@ -202,7 +205,7 @@ impl Scrubber {
             };
 
             self.state.lock().pass = has_more.then_some(pass);
-            sleep((began.elapsed() * PAUSE_FACTOR).min(PAUSE_MAX)).await;
+            activity::rest(clock::sleep((began.elapsed() * PAUSE_FACTOR).min(PAUSE_MAX))).await;
         }
 
         Ok(())

@@ -7,11 +7,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use alphorn_config::Config;
-use alphorn_engine::{Engine, supervise};
+use alphorn_engine::Engine;
 use alphorn_host::cluster;
 use alphorn_host::data_dir::{read_text, write_file};
 use alphorn_listener::certificates::Certificates;
 use alphorn_model::{Clock as _, SystemClock};
+use alphorn_worker::{NextRound, Worker, clock::Instant};
 use axum::routing::post;
 use axum::{Json, Router};
 use futures_util::FutureExt as _;
@@ -19,7 +20,7 @@ use parking_lot::Mutex;
 use probe::Probe;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
-use tokio::time::{Instant, MissedTickBehavior, timeout};
+use tokio::time::timeout;
 
 use crate::health::HealthState;
 use crate::metrics::NodeState;
@@ -96,8 +97,7 @@ impl Monitor {
 
     /// Starts the regular readings, once the server accepts requests.
     pub fn start(self: &Arc<Self>) {
-        let monitor = Arc::clone(self);
-        tokio::spawn(async move { supervise("monitor", || Arc::clone(&monitor).run()).await });
+        tokio::spawn(Arc::clone(self).run());
         let Some(members) = &self.health.members else { return };
         let monitor = Arc::clone(self);
         let receive = move |history| monitor.histories.lock().receive(history, SystemClock.now_ms());
@@ -109,17 +109,18 @@ impl Monitor {
     }
 
     async fn run(self: Arc<Self>) {
-        let mut tick = tokio::time::interval(SAMPLE_INTERVAL);
-        tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut saved_at = Instant::now();
-        loop {
-            tick.tick().await;
-            self.sample().await;
-            if saved_at.elapsed() >= SAVE_INTERVAL {
-                saved_at = Instant::now();
-                self.save().await;
-            }
-        }
+        Worker::new("history of the metrics")
+            .run_with((self, Instant::now()), |(monitor, saved_at)| {
+                Box::pin(async move {
+                    monitor.sample().await;
+                    if saved_at.elapsed() >= SAVE_INTERVAL {
+                        *saved_at = Instant::now();
+                        monitor.save().await;
+                    }
+                    Ok(NextRound::Every(SAMPLE_INTERVAL))
+                })
+            })
+            .await;
     }
 
     /// Takes a reading, and returns the metrics on which it is based.

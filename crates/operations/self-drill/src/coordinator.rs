@@ -7,12 +7,13 @@ use alphorn_model::{
     Refusal,
     fact::{Actor, AuditAction},
 };
+use alphorn_worker::{Backoff, NextRound, Worker};
 use serde_json::{Value, json};
 
 use crate::{
     drill::{Drill, Outcome, Stage},
     plan::Kind,
-    service::{Drills, IDLE_INTERVAL, STEP_INTERVAL, wait},
+    service::{Drills, IDLE_INTERVAL, STEP_INTERVAL},
     situation::{Situation, missing_approval},
     state::{RESULT, State},
     texts,
@@ -24,14 +25,12 @@ const DUTY_OFFICERS_MAX: usize = 100;
 impl Drills {
     /// Runs the coordinator until the future is dropped. Only one node at a time should.
     pub async fn coordinate(self) {
-        let mut changes = self.changes.clone();
-        loop {
-            let pause = Box::pin(self.step()).await.unwrap_or_else(|error| {
-                tracing::debug!(%error, "could not continue the drill");
-                STEP_INTERVAL
-            });
-            wait(&mut changes, pause).await;
-        }
+        let round = || async { Ok(NextRound::Within(self.step().await?)) };
+        Worker::new("coordination of drills")
+            .on_change(&self.changes)
+            .error_backoff(Backoff::constant(STEP_INTERVAL))
+            .run(round)
+            .await;
     }
 
     /// Returns the time until the next step.

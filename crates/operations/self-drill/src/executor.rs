@@ -7,13 +7,14 @@ use alphorn_model::{
     Refusal,
     fact::{Actor, AuditAction},
 };
+use alphorn_worker::{NextRound, Worker};
 
 use crate::{
     conditions::{Condition, Unmet},
     drill::{Drill, Stage},
     host::Machine,
     plan::Kind,
-    service::{Drills, IDLE_INTERVAL, STEP_INTERVAL, wait},
+    service::{Drills, IDLE_INTERVAL, STEP_INTERVAL},
     situation::Situation,
 };
 
@@ -25,17 +26,24 @@ impl Drills {
     /// Runs the executor until the future is dropped. Every node of a cluster does.
     pub async fn execute(self) {
         let Some(machine) = &self.machine else { return };
-        let mut changes = self.changes.clone();
+        let worker = Worker::new("drills").on_change(&self.changes);
+
         // The previous run of this node may have ended in a drill.
-        let mut may_hold_turn = true;
-        loop {
-            let step = Box::pin(self.execute_step(&**machine, &mut may_hold_turn)).await;
-            if let Err(error) = &step {
-                tracing::debug!(%error, "the drill on this node waits");
-            }
-            wait(&mut changes, if may_hold_turn || step.is_err() { STEP_INTERVAL } else { IDLE_INTERVAL })
-                .await;
-        }
+        worker
+            .run_with((&self, machine, true), |(drills, machine, may_hold_turn)| {
+                Box::pin(async move {
+                    let step = drills.execute_step(&***machine, may_hold_turn).await;
+                    if let Err(error) = &step {
+                        tracing::debug!(%error, "the drill on this node waits");
+                    }
+                    Ok(NextRound::Within(if *may_hold_turn || step.is_err() {
+                        STEP_INTERVAL
+                    } else {
+                        IDLE_INTERVAL
+                    }))
+                })
+            })
+            .await;
     }
 
     async fn execute_step(&self, machine: &dyn Machine, may_hold_turn: &mut bool) -> Result<(), Refusal> {

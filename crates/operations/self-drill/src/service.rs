@@ -46,26 +46,13 @@ fn conflict(message: impl Into<String>) -> Refusal {
     Refusal::new(ErrorCode::BadState, message).with_status(409)
 }
 
-/// Waits for a change, but at most for `timeout`.
-pub(crate) async fn wait(changes: &mut watch::Receiver<()>, timeout: Duration) {
-    if matches!(tokio::time::timeout(timeout, changes.changed()).await, Ok(Err(_))) {
-        tokio::time::sleep(timeout).await;
-    }
-}
-
 impl Drills {
     /// Creates the service.
     #[must_use]
     pub fn new(engine: Engine, host: Arc<dyn Host>, machine: Option<Arc<dyn Machine>>) -> Self {
-        let (sender, changes) = watch::channel(());
-        engine.notifier().add_record_hook(move |record| {
-            let is_relevant = |fact: &Fact| {
-                matches!(fact, Fact::Administration(AdministrationFact::SettingsChanged { changes })
-                    if changes.contains_key(SETTING))
-            };
-            if record.facts.iter().any(is_relevant) {
-                sender.send_replace(());
-            }
+        let changes = engine.changes(|fact| {
+            matches!(fact, Fact::Administration(AdministrationFact::SettingsChanged { changes })
+                if changes.contains_key(SETTING))
         });
         Self { engine, host, machine, changes }
     }

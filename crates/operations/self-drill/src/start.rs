@@ -5,7 +5,6 @@ mod machine;
 use std::sync::Arc;
 
 use alphorn_config::Environment;
-use alphorn_engine::supervise;
 use alphorn_host::control::response;
 use alphorn_host::node::Node;
 use alphorn_model::fact::Actor;
@@ -53,7 +52,7 @@ pub fn start(
     let service = Drills::new(engine.clone(), host, machine);
     let (coordinator, executor) = (service.clone(), service.clone());
     node.start_on_one_node(COORDINATOR, move |_| coordinator.clone().coordinate());
-    tokio::spawn(async move { supervise("drill executor", || executor.clone().execute()).await });
+    tokio::spawn(executor.execute());
     (service, drain)
 }
 

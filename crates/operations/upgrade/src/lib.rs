@@ -12,7 +12,7 @@ mod status;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use alphorn_admin::UpgradeStatus;
 use alphorn_backup::lacks_recent_rehearsal;
@@ -21,7 +21,7 @@ use alphorn_cluster::{
 };
 use alphorn_config::Loaded;
 use alphorn_config::used_settings::{USED_SETTINGS_FILE, UsedSettings};
-use alphorn_engine::{Engine, supervise};
+use alphorn_engine::Engine;
 use alphorn_host::cluster;
 use alphorn_host::cluster::SETTLING_TIME;
 use alphorn_host::control::ControlError;
@@ -33,6 +33,7 @@ use alphorn_model::{
     DAY_MS,
     fact::{Actor, AdministrationFact, AuditAction},
 };
+use alphorn_worker::{Backoff, NextRound, Worker, clock::Instant};
 use anyhow::Context as _;
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -45,6 +46,8 @@ use request::{Progress, Request};
 
 /// How often the state is read.
 const OBSERVE_INTERVAL: Duration = Duration::from_secs(3);
+/// The same for a single server without new records.
+const QUIET_INTERVAL: Duration = Duration::from_secs(15);
 /// Without a response of the log servers in this time, the state contains only the nodes that are up.
 const OBSERVE_TIMEOUT: Duration = Duration::from_secs(4);
 /// A turn whose command has not been heard for this long is ended by the node, as soon as it is up to date.
@@ -106,8 +109,7 @@ pub async fn start(
         replaced_at: Mutex::default(),
         changing: tokio::sync::Mutex::default(),
     });
-    let observer = Arc::clone(&upgrades);
-    tokio::spawn(async move { supervise("upgrades", || Arc::clone(&observer).run()).await });
+    tokio::spawn(Arc::clone(&upgrades).run());
     Ok(Router::new().route(request::PATH, axum::routing::post(respond)).with_state(upgrades))
 }
 
@@ -132,12 +134,12 @@ async fn respond(State(upgrades): State<Arc<Upgrades>>, Json(request): Json<Requ
 
 impl Upgrades {
     async fn run(self: Arc<Self>) {
-        loop {
-            if let Err(error) = Box::pin(self.step()).await {
-                tracing::debug!(error = format!("{error:#}"), "could not follow the upgrade");
-            }
-            tokio::time::sleep(OBSERVE_INTERVAL).await;
-        }
+        let round = || async {
+            self.step().await?;
+            Ok(NextRound::Every(if self.cluster.is_some() { OBSERVE_INTERVAL } else { QUIET_INTERVAL }))
+        };
+        let worker = Worker::new("upgrades").on(|| self.engine.after_next_record(OBSERVE_INTERVAL));
+        worker.error_backoff(Backoff::constant(OBSERVE_INTERVAL)).run(round).await;
     }
 
     async fn step(&self) -> anyhow::Result<()> {

@@ -2,12 +2,13 @@
 //! and not dates, so neither a wrong clock nor a server that is switched off finalises an upgrade.
 
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use alphorn_admin::UpgradeStatus;
 use alphorn_engine::Faults;
 use alphorn_host::data_dir::write_file;
 use alphorn_model::release;
+use alphorn_worker::clock::Instant;
 use serde::{Deserialize, Serialize};
 
 /// The file with the count. It exists only while the server is stopped, so a crash starts the count again.

@@ -12,6 +12,7 @@ use alphorn_alerts::{
 };
 use alphorn_egress::{Download, EgressError, resolve_reference};
 use alphorn_model::{Aggregate, Fact, Refusal, fact::CapFact};
+use alphorn_worker::{Outcome, Worker, next_change};
 use futures_util::{StreamExt as _, future::join_all, stream};
 use tokio::task::spawn_blocking;
 
@@ -53,38 +54,55 @@ enum LinkState {
     Done,
 }
 
-/// Polls all feeds until a source is saved or deleted.
-pub(crate) async fn poll_all(alerts: &Alerts, mut changes: Changes) -> Result<NextRound, Refusal> {
-    changes.mark_unchanged();
-    let sources = alerts.read(|reader| Ok(reader.cap_sources()?)).await?;
-    let feeds: Vec<_> = sources
-        .iter()
-        .filter_map(|stored| Some(watch(alerts, stored, stored.source.feed_url.as_ref()?)))
-        .collect();
-    let has_feeds = !feeds.is_empty();
-    tokio::select! {
-        _ = changes.changed() => {}
-        _ = join_all(feeds), if has_feeds => {}
-    }
-    Ok(NextRound::Now)
+/// Polls all feeds. They begin again when a source is saved or deleted.
+pub(crate) async fn poll_all(alerts: &Alerts, changes: &Changes) {
+    let round = || async {
+        let changed = next_change(changes);
+        let sources = alerts.read(|reader| Ok(reader.cap_sources()?)).await?;
+        let mut feeds = Vec::new();
+        for stored in &sources {
+            let Some(url) = &stored.source.feed_url else { continue };
+            let feed = Feed { alerts, stored, url, links: Links::new(), failures: 0, outages: 0 };
+            feeds.push(Worker::new("CAP feeds").run_with(feed, |feed| Box::pin(feed.round())));
+        }
+        let has_feeds = !feeds.is_empty();
+        tokio::select! {
+            () = changed => {}
+            _ = join_all(feeds), if has_feeds => {}
+        }
+        Ok(NextRound::Now)
+    };
+    Worker::new("CAP feeds").waits_for_others().run(round).await;
 }
 
-async fn watch(alerts: &Alerts, stored: &StoredCapSource, url: &str) {
-    let (mut links, mut failures, mut outages) = (Links::new(), 0, 0);
-    loop {
-        let error = Box::pin(poll(alerts, stored, url, &mut links))
+/// The worker of one feed.
+struct Feed<'a> {
+    alerts: &'a Alerts,
+    stored: &'a StoredCapSource,
+    url: &'a str,
+    links: Links,
+    /// The polls in a row that have failed, and those that had no response.
+    failures: u32,
+    outages: u32,
+}
+
+impl Feed<'_> {
+    async fn round(&mut self) -> Outcome {
+        let Self { alerts, stored, url, links, failures, outages } = self;
+        let error = Box::pin(poll(alerts, stored, url, links))
             .await
             .err()
             .map(|refusal| format!("{:.200}", refusal.message));
-        failures = if error.is_some() { FAILURES_MAX.min(failures + 1) } else { 0 };
+
+        *failures = if error.is_some() { FAILURES_MAX.min(*failures + 1) } else { 0 };
         let is_down = is_outage(error.as_deref()) == Some(true);
-        outages = if is_down { FAILURES_MAX.min(outages + 1) } else { 0 };
-        if matches!(if is_down { outages } else { failures }, 0 | FAILURES_MAX)
+        *outages = if is_down { FAILURES_MAX.min(*outages + 1) } else { 0 };
+        if matches!(if is_down { *outages } else { *failures }, 0 | FAILURES_MAX)
             && let Err(error) = record_health(alerts, stored.id.clone(), error).await
         {
             tracing::warn!(source = stored.id, %error, "could not record the state of a CAP feed");
         }
-        tokio::time::sleep(Duration::from_secs(stored.source.poll_seconds.into())).await;
+        Ok(NextRound::After(Duration::from_secs(stored.source.poll_seconds.into())))
     }
 }
 

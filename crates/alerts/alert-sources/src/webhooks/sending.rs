@@ -14,6 +14,7 @@ use alphorn_egress::{EgressError, SignedWebhook};
 use alphorn_engine::ReadError;
 use alphorn_model::{Aggregate, Fact, Refusal, fact::WebhookFact};
 use alphorn_store::Reader;
+use alphorn_worker::{Worker, next_change};
 use futures_util::future::join_all;
 use serde_json::json;
 
@@ -29,18 +30,24 @@ const FAILURE_PAUSE: Duration = Duration::from_secs(10);
 /// The longest wait for a retry. The clock may be set in the meantime.
 const WAIT_MS_MAX: u64 = 5_000;
 
-/// Runs one follower for each webhook, so that one that hangs delays no other, until a webhook is saved or deleted.
-pub(crate) async fn send_all(alerts: &Alerts, mut changes: Changes) -> Result<NextRound, Refusal> {
-    changes.mark_unchanged();
-    let webhooks = alerts.read(|reader| Ok(reader.webhooks()?)).await?;
-    let followers =
-        webhooks.iter().map(|stored| follow(alerts, Trigger::AlertFacts, move || send_due(alerts, stored)));
-    let followers = join_all(followers);
-    tokio::select! {
-        _ = changes.changed() => {}
-        _ = followers, if !webhooks.is_empty() => {}
-    }
-    Ok(NextRound::Now)
+/// Runs one follower for each webhook, so that one that hangs delays no other. They begin again when one is saved or deleted.
+pub(crate) async fn send_all(alerts: &Alerts, changes: &Changes) {
+    let round = || async {
+        let changed = next_change(changes);
+        let webhooks = alerts.read(|reader| Ok(reader.webhooks()?)).await?;
+        let mut followers = Vec::new();
+        for stored in &webhooks {
+            followers.push(follow(alerts, "alert webhooks", Trigger::AlertFacts, move || {
+                send_due(alerts, stored)
+            }));
+        }
+        tokio::select! {
+            () = changed => {}
+            _ = join_all(followers), if !webhooks.is_empty() => {}
+        }
+        Ok(NextRound::Now)
+    };
+    Worker::new("alert webhooks").waits_for_others().run(round).await;
 }
 
 /// It contains only what never changes, so that all attempts have the same body.
@@ -86,10 +93,7 @@ async fn send_due(alerts: &Alerts, stored: &StoredWebhook) -> Result<NextRound, 
     let is_down = failed.len() == EVENTS_MAX;
     let attempted = WebhookFact::Attempted { id: stored.id.clone(), sent, failed, error };
     alerts.engine.append_facts(Aggregate::AlertProgress, vec![Fact::Webhook(attempted)]).await?;
-    if is_down {
-        tokio::time::sleep(FAILURE_PAUSE).await;
-    }
-    Ok(NextRound::Now)
+    Ok(if is_down { NextRound::After(FAILURE_PAUSE) } else { NextRound::Now })
 }
 
 async fn post(

@@ -13,9 +13,9 @@ use alphorn_model::{
     alert::{Channel, DeliveryOutcome},
     fact::AlertProgressFact,
 };
+use alphorn_worker::clock::Instant;
 use futures_util::future::{BoxFuture, join_all};
 use tokio::sync::watch;
-use tokio::time::Instant;
 
 use super::lanes::{Lane, Lanes};
 use super::{

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use alphorn_alert_channels::provider::{Provider, Route};
+use alphorn_worker::clock::Instant;
 use tokio::sync::Mutex;
-use tokio::time::Instant;
 
 use super::pace::Pacer;
 

@@ -3,7 +3,7 @@
 use std::{collections::VecDeque, time::Duration};
 
 use alphorn_alert_channels::provider::{Pace, ProviderError};
-use tokio::time::Instant;
+use alphorn_worker::clock::Instant;
 
 /// A minute, with a margin for the provider's clock.
 const WINDOW: Duration = Duration::from_secs(61);
@@ -44,7 +44,7 @@ impl Pacer {
     /// Returns how many of them need not be urgent. A quarter of its limit is reserved, and its own queue stays short.
     pub(super) fn spare_room(&mut self, pace: Pace, now: Instant) -> usize {
         let per_minute_max = pace.per_minute_max.map(|most| most - most / 4);
-        let free = BACKLOG_MAX.saturating_sub(self.busy_until.unwrap_or(now).saturating_duration_since(now));
+        let free = BACKLOG_MAX.saturating_sub(self.busy_until.unwrap_or(now).duration_since(now));
         // Few messages have more parts than this.
         let fitting = free.as_millis().checked_div(4 * pace.part_time.as_millis());
         self.room(Pace { per_minute_max, ..pace }, now)

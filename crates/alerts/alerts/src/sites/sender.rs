@@ -14,6 +14,7 @@ use alphorn_model::{
     text::shorten,
 };
 use alphorn_store::Reader;
+use alphorn_worker::{Backoff, NextRound, Worker, clock};
 use tokio::task::JoinSet;
 
 use super::{AlertState, BASE, Changes, Failure, PAGE_MAX, ask, name_of, progress, targets_at};
@@ -45,7 +46,7 @@ const NAME_CHARS_MAX: usize = 100;
 pub(crate) async fn run(alerts: &Alerts) {
     let (mut changes, mut served, mut loops) = (alerts.alert_facts.clone(), HashSet::new(), JoinSet::new());
     while !alerts.is_connected() {
-        tokio::time::sleep(PAUSE_MIN).await;
+        clock::sleep(PAUSE_MIN).await;
     }
     loop {
         changes.mark_unchanged();
@@ -55,7 +56,7 @@ pub(crate) async fn run(alerts: &Alerts) {
         }
         let has_failed = links.is_err();
         let next_look = async {
-            tokio::time::sleep(PAUSE_MIN / 2).await;
+            clock::sleep(PAUSE_MIN / 2).await;
             has_failed || changes.changed().await.is_ok()
         };
         tokio::select! {
@@ -67,20 +68,20 @@ pub(crate) async fn run(alerts: &Alerts) {
 
 /// Returns its argument when nothing remains to be exchanged.
 async fn serve(alerts: Alerts, (id, site): (String, String)) -> (String, String) {
-    let mut pause = Duration::ZERO;
-    loop {
-        pause = match exchange(&alerts, &id, &site).await {
-            Ok(Round::Finished) => return (id, site),
-            Ok(Round::Incomplete) => Duration::ZERO,
-            Ok(Round::Changed) => PAUSE_MIN,
-            Ok(Round::Unchanged) => PAUSE_MAX.min(pause + PAUSE_MIN),
-            Err(error) => {
-                tracing::warn!(site, %error, "could not process an alert to another site, retrying");
-                PAUSE_MAX
-            }
-        };
-        tokio::time::sleep(pause).await;
-    }
+    let worker = Worker::new("alerts to sites").error_backoff(Backoff::constant(PAUSE_MAX));
+    let running = worker.run_with((&alerts, &id, &site, Duration::ZERO), |(alerts, id, site, pause)| {
+        Box::pin(async move {
+            *pause = match exchange(alerts, id, site).await? {
+                Round::Finished => return Ok(NextRound::Never),
+                Round::Incomplete => Duration::ZERO,
+                Round::Changed => PAUSE_MIN,
+                Round::Unchanged => PAUSE_MAX.min(*pause + PAUSE_MIN),
+            };
+            Ok(NextRound::After(*pause))
+        })
+    });
+    running.await;
+    (id, site)
 }
 
 /// The result of an exchange.

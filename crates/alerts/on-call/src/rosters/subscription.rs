@@ -12,6 +12,7 @@ use alphorn_engine::ReadError;
 use alphorn_model::{Aggregate, Fact, Refusal, fact::RotaFact, text::shorten};
 use alphorn_rosters::Choices;
 use alphorn_store::Reader;
+use alphorn_worker::{NextRound, Worker};
 use futures_util::{StreamExt as _, stream};
 
 use super::difference::{Draft, SUBSCRIPTION, download};
@@ -23,19 +24,16 @@ const PARALLEL_DOWNLOADS: usize = 4;
 /// Polls until the future is dropped.
 pub(crate) async fn poll_all(alerts: &Alerts) {
     let warn = |error| tracing::warn!(%error, "could not poll a subscribed roster");
-    loop {
-        match alerts.engine.read(|reader| Ok(reader.rotas()?)).await {
-            Ok(rotas) => {
-                stream::iter(rotas)
-                    .for_each_concurrent(PARALLEL_DOWNLOADS, |stored| async move {
-                        Box::pin(poll(alerts, stored)).await.unwrap_or_else(warn);
-                    })
-                    .await;
-            }
-            Err(error) => warn(error),
-        }
-        tokio::time::sleep(INTERVAL).await;
-    }
+    let round = || async {
+        let rotas = alerts.engine.read(|reader| Ok(reader.rotas()?)).await?;
+        stream::iter(rotas)
+            .for_each_concurrent(PARALLEL_DOWNLOADS, |stored| async move {
+                Box::pin(poll(alerts, stored)).await.unwrap_or_else(warn);
+            })
+            .await;
+        Ok(NextRound::After(INTERVAL))
+    };
+    Worker::new("roster subscriptions").run(round).await;
 }
 
 /// Returns the planner of a subscription, or all planners if that person is none any more.

@@ -13,6 +13,7 @@ use alphorn_model::{
     Aggregate, ErrorCode, Fact, RawJson, Record, Refusal, Seq, ServerName, TimestampMs, fact::RemoteKeysFact,
 };
 use alphorn_store::server_of;
+use alphorn_worker::{NextRound, Worker, activity, clock};
 use futures_util::future::join_all;
 use serde_json::json;
 use tokio::sync::broadcast;
@@ -46,7 +47,8 @@ pub(crate) fn start(node: &Node) {
 }
 
 async fn follow(engine: Engine, sender: broadcast::Sender<Arc<Record>>) {
-    loop {
+    // A round ends when records have overflowed the channel.
+    let round = || async {
         let mut records = sender.subscribe();
         if let Err(error) = replay(&engine).await {
             tracing::warn!(%error, "could not read the latest calls: some may not ring or be listed as missed");
@@ -55,7 +57,9 @@ async fn follow(engine: Engine, sender: broadcast::Sender<Arc<Record>>) {
         while let Ok(record) = records.recv().await {
             process(&engine, &record).await;
         }
-    }
+        Ok(NextRound::Now)
+    };
+    Worker::new("ringing").waits_for_others().run(round).await;
 }
 
 async fn replay(engine: &Engine) -> Result<(), Refusal> {
@@ -78,6 +82,7 @@ async fn replay(engine: &Engine) -> Result<(), Refusal> {
 }
 
 async fn process(engine: &Engine, record: &Arc<Record>) {
+    let _working = activity::working();
     for attempt in 1..=ATTEMPTS_MAX {
         let Err(error) = carry_out(engine, Arc::clone(record)).await else { return };
 
@@ -86,7 +91,7 @@ async fn process(engine: &Engine, record: &Arc<Record>) {
             tracing::warn!(%error, "a call may not ring or be listed as missed");
             return;
         }
-        tokio::time::sleep(RETRY_INTERVAL).await;
+        clock::sleep(RETRY_INTERVAL).await;
     }
 }
 

@@ -12,10 +12,11 @@ use alphorn_model::fact::{DirectoryFact, PeopleChanges};
 use alphorn_model::work_profile::COPIED_FIELDS;
 use alphorn_model::{Aggregate, Fact, OwnedServerName, Position, Refusal, ServerName, UserId};
 use alphorn_store::Reader;
+use alphorn_worker::{Backoff, NextRound, Worker, clock};
 use axum::extract::State;
 use futures_util::future::join_all;
 use serde::Deserialize;
-use tokio::time::{Instant, sleep, timeout, timeout_at};
+use tokio::time::{Instant, sleep, timeout_at};
 
 use super::colleagues::is_person;
 
@@ -39,6 +40,8 @@ const LOOK_INTERVAL: Duration = Duration::from_millis(250);
 const RETRY_MIN: Duration = Duration::from_millis(250);
 const RETRY_MAX: Duration = Duration::from_secs(60);
 
+/// A request of the site ends such a pause, but not at once, because the site may fail in the same way.
+const RETRY_AFTER_CONTACT: Duration = Duration::from_secs(2);
 /// The pause for a site with a slow link, and for one that does not list its people.
 const LONG_PAUSE: Duration = Duration::from_secs(600);
 
@@ -133,12 +136,8 @@ fn copied_profile(reader: &Reader<'_>, user: &str) -> Result<BTreeMap<String, St
 pub async fn copy_site_people(app: App) {
     if let Some(federation) = app.federation() {
         let following = join_all(federation.sites().iter().map(|site| follow(&app, &**federation, site)));
-        let cleaning = async {
-            while let Err(refusal) = remove_former_sites(&app, federation.sites()).await {
-                tracing::debug!(%refusal, "could not remove the people of former sites");
-                sleep(RETRY_MAX).await;
-            }
-        };
+        let cleaning = Worker::new("people of former sites")
+            .until_ok(|| async { Ok(remove_former_sites(&app, federation.sites()).await?) });
         tokio::join!(following, cleaning);
     }
     std::future::pending::<()>().await;
@@ -161,22 +160,21 @@ fn nobody() -> PeopleChanges {
 }
 
 async fn follow(app: &App, federation: &(dyn Federation + 'static), site: &Site) {
-    let mut retry = RETRY_MIN;
-    loop {
-        match copy_page(app, federation, site).await {
-            Ok(pause) => {
-                retry = RETRY_MIN;
-                sleep(pause).await;
-            }
-            Err(refusal) => {
+    let round = || async {
+        Ok(copy_page(app, federation, site).await.map_or_else(
+            |refusal| {
                 tracing::debug!(site = %site.server, %refusal, "could not copy the people of a site");
-                // The site fails in the same way, so its requests must not end the whole pause.
-                let contact = async { tokio::join!(federation.next_contact(&site.server), sleep(retry / 8)) };
-                let _elapsed = timeout(retry, contact).await;
-                retry = (retry * 2).min(RETRY_MAX);
-            }
-        }
-    }
+                NextRound::BackOff
+            },
+            NextRound::After,
+        ))
+    };
+    let contact =
+        || async { tokio::join!(federation.next_contact(&site.server), clock::sleep(RETRY_AFTER_CONTACT)) };
+
+    let worker =
+        Worker::new("people of sites").waits_for_others().backoff(Backoff::new(RETRY_MIN, RETRY_MAX));
+    worker.retry_on(contact).run(round).await;
 }
 
 /// Copies the next changes of a site. Returns the pause before the next request.

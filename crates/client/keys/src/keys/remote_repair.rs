@@ -7,19 +7,22 @@ use std::{
     time::Duration,
 };
 
-use alphorn_engine::{ReadError, supervise};
+use alphorn_engine::ReadError;
 use alphorn_http::{App, federation::Federation};
 use alphorn_model::{
     Aggregate, Fact, OwnedServerName, Position, Record, Refusal, ServerName, UserId,
     fact::{RemoteKeysFact, RoomFact},
 };
 use alphorn_store::{Membership, Reader, server_of};
+use alphorn_worker::{
+    Backoff, NextRound, Worker,
+    clock::{self, Instant},
+};
 use futures_util::future::try_join_all;
 use parking_lot::Mutex;
 use tokio::{
     sync::{Notify, Semaphore},
     task::JoinSet,
-    time::{Instant, sleep, timeout},
 };
 
 use super::remote_lists::{self, RefreshError};
@@ -101,59 +104,71 @@ impl RemoteDeviceLists {
 
     /// Runs a task for each server with stale lists.
     async fn repair(self: &Arc<Self>) {
-        let (mut tasks, mut running) = (JoinSet::new(), HashMap::<OwnedServerName, Arc<Notify>>::new());
-        loop {
-            let Ok(servers) = self.app.engine().read(servers_with_stale_lists).await else {
-                sleep(RETRY_MIN).await;
-                continue;
-            };
-            for server in servers.into_iter().filter(|server| self.federation.is_allowed(server)) {
-                let wake = running.entry(server.clone()).or_insert_with(|| {
-                    let wake = Arc::new(Notify::new());
-                    let (lists, woken) = (Arc::clone(self), Arc::clone(&wake));
-                    tasks.spawn(async move {
-                        supervise("device lists", || lists.repair_server(&server, &woken)).await;
-                        server
-                    });
-                    wake
-                });
-                wake.notify_one();
-            }
-            sleep(PAUSE).await;
-            tokio::select! {
-                () = self.changes.stale.notified() => {}
-                Some(Ok(server)) = tasks.join_next() => drop(running.remove(&server)),
-            }
-        }
+        let running = Arc::new(Mutex::new(HashMap::<OwnedServerName, Arc<Notify>>::new()));
+
+        let worker =
+            Worker::new("device lists of other servers").on_notify(&self.changes.stale).gather(PAUSE);
+        worker
+            .run_with((self, running, JoinSet::new()), |(lists, running, tasks)| {
+                Box::pin(async move {
+                    while tasks.try_join_next().is_some() {}
+
+                    let servers = lists.app.engine().read(servers_with_stale_lists).await?;
+                    for server in servers.into_iter().filter(|server| lists.federation.is_allowed(server)) {
+                        let mut wakes = running.lock();
+                        let wake = wakes.entry(server.clone()).or_insert_with(|| {
+                            let wake = Arc::new(Notify::new());
+                            let (lists, running, woken) =
+                                (Arc::clone(lists), Arc::clone(running), Arc::clone(&wake));
+                            tasks.spawn(async move {
+                                lists.repair_server(&server, &woken).await;
+
+                                // A list can have become stale after the last fetch.
+                                running.lock().remove(&server);
+                                lists.changes.stale.notify_one();
+                            });
+                            wake
+                        });
+                        wake.notify_one();
+                    }
+                    Ok(NextRound::OnTrigger)
+                })
+            })
+            .await;
     }
 
     /// Fetches the stale lists of a server until there are none.
     async fn repair_server(&self, server: &ServerName, wake: &Notify) {
         let delay_max = if self.federation.site(server).is_some() { SITE_RETRY_MAX } else { RETRY_MAX };
+        let backoff = Backoff::new(RETRY_MIN, delay_max);
+        let contact =
+            || async { tokio::join!(self.federation.next_contact(server), clock::sleep(RETRY_MIN)) };
+        let worker =
+            Worker::new("device lists of other servers").on_notify(wake).backoff(backoff).retry_on(contact);
+
         // A list that fails must not delay the others: they are fetched at once, and it when the delay is over.
-        let (mut failed, mut delay, mut retry_at) = (BTreeSet::new(), RETRY_MIN, Instant::now());
-        loop {
-            let is_retry = Instant::now() >= retry_at;
-            if is_retry {
-                failed.clear();
-            }
-            let result = self.fetch_stale(server, &mut failed).await;
-            if result.is_ok() && failed.is_empty() {
-                return;
-            }
-            if is_retry {
-                (retry_at, delay) = (Instant::now() + delay, (delay * 2).min(delay_max));
-            }
-            let wait = retry_at.saturating_duration_since(Instant::now());
-            let _elapsed = match result {
-                Ok(()) => timeout(wait, wake.notified()).await,
-                Err(_) => {
-                    let contact =
-                        async { tokio::join!(self.federation.next_contact(server), sleep(RETRY_MIN)).0 };
-                    timeout(wait.max(RETRY_MIN), contact).await
-                }
-            };
-        }
+        let state = (self, server, BTreeSet::new(), backoff, Instant::now());
+        worker
+            .run_with(state, |(lists, server, failed, backoff, retry_at)| {
+                Box::pin(async move {
+                    let is_retry = Instant::now() >= *retry_at;
+                    if is_retry {
+                        failed.clear();
+                    }
+                    if lists.fetch_stale(server, failed).await.is_err() {
+                        return Ok(NextRound::BackOff);
+                    }
+                    if failed.is_empty() {
+                        return Ok(NextRound::Never);
+                    }
+
+                    if is_retry {
+                        *retry_at = Instant::now() + backoff.next_pause();
+                    }
+                    Ok(NextRound::Within(*retry_at - Instant::now()))
+                })
+            })
+            .await;
     }
 
     /// Fetches each stale list of a server once, except those that failed.
@@ -211,24 +226,28 @@ impl RemoteDeviceLists {
         if self.federation.sites().is_empty() {
             return;
         }
-        // For each room, the last member event that was examined.
-        let mut examined = HashMap::new();
-        let mut sweep_at = Instant::now();
-        loop {
-            let result = if Instant::now() >= sweep_at {
-                examined.clear();
-                sweep_at = Instant::now() + SWEEP_INTERVAL;
-                self.examine_all_rooms(&mut examined).await
-            } else {
-                self.examine_changed_rooms(&mut examined).await
-            };
-            if let Err(error) = result {
-                tracing::debug!(%error, "could not look for missing device lists");
-                sweep_at = sweep_at.min(Instant::now() + SITE_RETRY_MAX);
-            }
-            sleep(PAUSE).await;
-            let _elapsed = tokio::time::timeout_at(sweep_at, self.changes.rooms_added.notified()).await;
-        }
+        let worker = Worker::new("device lists of sites").on_notify(&self.changes.rooms_added).gather(PAUSE);
+        let worker = worker.error_backoff(Backoff::new(RETRY_MIN, SITE_RETRY_MAX));
+
+        // For each room, `examined` has the last member event that was examined. All rooms are examined after a failure.
+        worker
+            .run_with((self, HashMap::new(), None), |(lists, examined, next_sweep)| {
+                Box::pin(async move {
+                    let sweep_at = match next_sweep.take().filter(|at| Instant::now() < *at) {
+                        Some(at) => lists.examine_changed_rooms(examined).await.map(|()| at)?,
+                        None => {
+                            examined.clear();
+                            lists
+                                .examine_all_rooms(examined)
+                                .await
+                                .map(|()| Instant::now() + SWEEP_INTERVAL)?
+                        }
+                    };
+                    *next_sweep = Some(sweep_at);
+                    Ok(NextRound::Within(sweep_at - Instant::now()))
+                })
+            })
+            .await;
     }
 
     async fn examine_all_rooms(

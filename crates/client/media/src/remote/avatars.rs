@@ -4,8 +4,8 @@ use std::{sync::Arc, time::Duration};
 
 use alphorn_http::{App, federation::Site};
 use alphorn_model::{Position, Refusal};
+use alphorn_worker::{Backoff, NextRound, Worker, clock::Instant};
 use futures_util::future::join_all;
-use tokio::time::{Instant, sleep};
 
 use super::{RemoteFile, RemoteMedia};
 
@@ -27,19 +27,21 @@ pub async fn copy_site_avatars(app: App, remote: Arc<RemoteMedia>) {
 }
 
 async fn follow(app: &App, remote: &Arc<RemoteMedia>, site: &Site) {
-    loop {
-        let (end, mut cursor) = (Instant::now() + ROUND, (Position(0), String::new()));
-        while Instant::now() < end {
-            match copy_page(app, remote, site, &mut cursor).await {
-                Ok(true) => {}
-                Ok(false) => sleep(INTERVAL).await,
-                Err(refusal) => {
-                    tracing::debug!(site = %site.server, %refusal, "could not copy the avatars of a site");
-                    sleep(RETRY).await;
-                }
-            }
+    let worker = Worker::new("avatars of sites").on(|| app.engine().next_record()).gather(INTERVAL);
+    let state = (app, remote, site, Instant::now(), (Position(0), String::new()));
+
+    worker.backoff(Backoff::constant(RETRY)).run_with(state, |(app, remote, site, end, cursor)| Box::pin(async move {
+    if Instant::now() >= *end {
+        (*end, *cursor) = (Instant::now() + ROUND, (Position(0), String::new()));
+    }
+    match copy_page(app, remote, site, cursor).await {
+        Ok(has_more) => Ok(NextRound::Within(*end - Instant::now()).or_now_if(has_more)),
+        Err(refusal) => {
+            tracing::debug!(site = %site.server, %refusal, "could not copy the avatars of a site");
+            Ok(NextRound::BackOff)
         }
     }
+})).await;
 }
 
 /// Fetches the missing avatars of the people after the cursor. Returns true if there were any people.

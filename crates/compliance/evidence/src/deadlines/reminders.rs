@@ -10,6 +10,7 @@ use alphorn_model::{
     fact::{EvidenceFact, RotaFact},
 };
 use alphorn_store::Reader;
+use alphorn_worker::{NextRound, Worker};
 
 use super::{
     deadlines,
@@ -54,12 +55,11 @@ fn next_reminder(reporting: &IncidentReporting, now: TimestampMs) -> Option<Dead
 impl Evidence {
     /// Reminds people until the future is dropped. Only one node at a time should.
     pub async fn remind(self) {
-        loop {
-            if let Err(error) = Box::pin(self.remind_all()).await {
-                tracing::warn!(%error, "could not remind people of a deadline: trying again");
-            }
-            tokio::time::timeout(INTERVAL, self.deadline_changes.notified()).await.unwrap_or_default();
-        }
+        let round = || async {
+            self.remind_all().await?;
+            Ok(NextRound::Every(INTERVAL))
+        };
+        Worker::new("reminders of deadlines").on_notify(&self.deadline_changes).run(round).await;
     }
 
     async fn remind_all(&self) -> Result<(), Refusal> {

@@ -4,9 +4,10 @@
 use std::{sync::Arc, time::Duration};
 
 use alphorn_egress::Egress;
-use alphorn_engine::{Cursors, Engine, ReadError};
+use alphorn_engine::{Engine, ReadError};
 use alphorn_model::TimestampMs;
 use alphorn_store::{AuditEntry, AuditFilter, Reader};
+use alphorn_worker::{Backoff, Cursors, NextRound, Outcome, Worker};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -117,35 +118,32 @@ pub struct Forwarder {
 impl Forwarder {
     /// Forwards until the future is dropped.
     pub async fn run(self: Arc<Self>) {
-        let mut retry_pause = PAUSE;
-        loop {
-            let Err(error) = Box::pin(self.follow(&mut retry_pause)).await;
-            tracing::warn!(error, "could not forward the audit log and the security log: trying again");
-            tokio::time::sleep(retry_pause).await;
-            retry_pause = RETRY_PAUSE_MAX.min(retry_pause * 2);
-        }
+        let worker =
+            Worker::new("forwarding of the audit log").on(|| self.engine.next_record()).gather(PAUSE);
+        let worker = worker.error_backoff(Backoff::new(PAUSE, RETRY_PAUSE_MAX));
+        worker.run_with((&*self, None), |(forwarder, saved)| Box::pin(forwarder.round(saved))).await;
     }
 
-    /// Sends batches until something fails.
-    async fn follow(&self, retry_pause: &mut Duration) -> Result<std::convert::Infallible, String> {
-        // A node that is behind would take the missing entries for a restore.
-        self.engine.read_barrier().await.map_err(|refusal| refusal.message)?;
-        let (mut cursor, mut revision) = load(&*self.cursors).await?;
-        let server = self.engine.server_name().to_string();
-        loop {
-            let applied = self.engine.notifier().applied();
-            let (next, messages) = self.next_batch(cursor.clone()).await?;
-            if !messages.is_empty() {
-                self.collector.send(&self.egress, &server, &messages).await?;
-                let saved = self.cursors.save(CURSOR, json!(next).to_string(), revision).await;
-                (cursor, revision, *retry_pause) = (next, saved.map_err(|error| error.to_string())?, PAUSE);
-            }
-            if messages.len() < BATCH_MAX {
-                tokio::time::sleep(PAUSE).await;
-                let changed = self.engine.notifier().wait_applied_after(applied);
-                tokio::time::timeout(RETRY_PAUSE_MAX, changed).await.unwrap_or_default();
-            }
+    /// Sends a batch. `saved` has the cursor and its revision, which are loaded again after a failure.
+    async fn round(&self, saved: &mut Option<(Cursor, u64)>) -> Outcome {
+        if saved.is_none() {
+            // A node that is behind would take the missing entries for a restore.
+            self.engine.read_barrier().await?;
         }
+        let (mut cursor, mut revision) = match saved.take() {
+            Some(saved) => saved,
+            None => load(&*self.cursors).await?,
+        };
+
+        let (next, messages) = self.next_batch(cursor.clone()).await?;
+        if !messages.is_empty() {
+            self.collector.send(&self.egress, self.engine.server_name().as_str(), &messages).await?;
+            revision = self.cursors.save(CURSOR, json!(next).to_string(), revision).await?;
+            cursor = next;
+        }
+
+        *saved = Some((cursor, revision));
+        Ok(NextRound::Within(RETRY_PAUSE_MAX).or_now_if(messages.len() >= BATCH_MAX))
     }
 
     /// Another collector, and one that has received another history, get everything from the start.

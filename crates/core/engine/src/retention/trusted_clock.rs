@@ -4,7 +4,7 @@
 use std::{sync::Arc, time::Duration};
 
 use alphorn_model::TimestampMs;
-use tokio::time::Instant;
+use alphorn_worker::clock::Instant;
 
 /// Returns the time of the slowest clock of the other nodes; `None` if no other node is reachable.
 pub type OtherClocks = Arc<dyn Fn() -> Option<TimestampMs> + Send + Sync>;

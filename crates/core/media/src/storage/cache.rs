@@ -7,7 +7,7 @@ use std::{
 
 use super::{Storage, StorageError};
 
-/// How often the growth of the cache is looked at.
+/// The shortest time between two checks of the growth of the cache.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// After this time, the cache is trimmed even if it has not grown, because its files may have reached their home.
 const IDLE_INTERVAL: Duration = Duration::from_secs(600);
@@ -20,11 +20,12 @@ const MISSES_MAX: usize = 200;
 
 /// The bytes that were added since the cache was trimmed.
 #[derive(Default)]
-pub(super) struct Growth(AtomicU64);
+pub(super) struct Growth(AtomicU64, tokio::sync::Notify);
 
 impl Growth {
     pub(super) fn add(&self, bytes: u64) {
         self.0.fetch_add(bytes, Relaxed);
+        self.1.notify_one();
     }
 }
 
@@ -50,6 +51,7 @@ impl Storage {
     /// Lets the cache be trimmed soon.
     pub fn request_trimming(&self) {
         self.0.growth.0.store(u64::MAX / 2, Relaxed);
+        self.0.growth.1.notify_one();
     }
 
     async fn until_grown_by(&self, bytes: u64) {
@@ -58,6 +60,7 @@ impl Storage {
             if self.0.growth.0.load(Relaxed) > bytes {
                 return;
             }
+            self.0.growth.1.notified().await;
         }
     }
 

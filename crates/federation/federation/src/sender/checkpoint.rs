@@ -3,9 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use alphorn_engine::{CursorError, Cursors, Engine};
+use alphorn_engine::Engine;
 use alphorn_model::{OwnedServerName, Position, Seq, SyncToken, TimestampMs};
 use alphorn_store::Lane;
+use alphorn_worker::{CursorError, Cursors};
 use serde::{Deserialize, Serialize};
 
 const KEY: &str = "federation-sender";

@@ -10,10 +10,11 @@ use alphorn_engine::token_hash;
 use alphorn_http::federation::{FederationError, FederationRequest};
 use alphorn_model::{OwnedServerName, Position, RawJson, Refusal, TimestampMs, secret};
 use alphorn_store::Lane;
+use alphorn_worker::{Backoff, NextRound, Outcome, Worker, clock};
 use serde::Serialize;
 use tokio::{
     sync::SemaphorePermit,
-    time::{Instant, sleep, timeout},
+    time::{Instant, timeout},
 };
 
 use crate::sender::{
@@ -53,7 +54,7 @@ const INTERNAL_ERROR_DURATION: Duration = Duration::from_secs(10 * 60);
 /// Sends until nothing waits for the server.
 pub(crate) async fn serve(queues: &Queues, server: &OwnedServerName) {
     let site = queues.sender.federation.site(server);
-    let mut destination = Destination {
+    let destination = Destination {
         queues,
         server,
         is_site: site.is_some(),
@@ -66,20 +67,17 @@ pub(crate) async fn serve(queues: &Queues, server: &OwnedServerName) {
         was_ahead: false,
         entries_max: EDUS_MAX,
         bytes_max: if site.is_some_and(|site| site.is_slow) { BYTES_MIN } else { BYTES_MAX },
-        retry_delay: RETRY_MIN,
+        backoff: Backoff::new(RETRY_MIN, if site.is_some() { SITE_RETRY_MAX } else { RETRY_MAX }),
+        retry: None,
         refused_since: None,
     };
-    while let Some((progress, last)) = queues.next(server) {
-        match Box::pin(destination.attempt(progress, last)).await {
-            // Short reads do not yield.
-            Ok(Next::Continue) => tokio::task::yield_now().await,
-            Ok(Next::BackOff(failing_since)) => destination.back_off(failing_since).await,
-            Err(error) => {
-                tracing::warn!(%server, %error, "could not prepare a transaction, retrying");
-                sleep(RETRY_MIN).await;
-            }
-        }
-    }
+
+    let contact = || async {
+        tokio::join!(queues.sender.federation.next_contact(server), clock::sleep(RETRY_AFTER_CONTACT))
+    };
+    let worker =
+        Worker::new("transactions to other servers").on(contact).error_backoff(Backoff::constant(RETRY_MIN));
+    worker.run_with(destination, |destination| Box::pin(destination.round())).await;
 }
 
 enum Next {
@@ -104,9 +102,11 @@ struct Destination<'a> {
     was_ahead: bool,
     entries_max: usize,
     bytes_max: usize,
-    retry_delay: Duration,
+    backoff: Backoff,
+    /// The present pause after a failure, and its end.
+    retry: Option<(Duration, clock::Instant)>,
     /// Since when the server refuses a single entry, although it accepts an empty transaction.
-    refused_since: Option<Instant>,
+    refused_since: Option<clock::Instant>,
 }
 
 impl Destination<'_> {
@@ -279,7 +279,7 @@ impl Destination<'_> {
 
     fn confirm(&mut self, transaction: &Transaction, duration: Duration) {
         self.advance(transaction, None);
-        (self.retry_delay, self.refused_since) = (RETRY_MIN, None);
+        self.forget_failures();
         self.entries_max = (self.entries_max * 2).min(EDUS_MAX);
         if transaction.is_full || duration > TRANSACTION_DURATION {
             let bytes =
@@ -320,26 +320,41 @@ impl Destination<'_> {
             return false;
         }
         let needed = if is_internal_error { INTERNAL_ERROR_DURATION } else { RETRY_AFTER_CONTACT };
-        if self.refused_since.get_or_insert_with(Instant::now).elapsed() < needed {
+        if self.refused_since.get_or_insert_with(clock::Instant::now).elapsed() < needed {
             return false;
         }
         tracing::warn!(server = %self.server, lane = ?refused.lane, "setting aside an entry that the server refuses");
         self.queues.sender.statistics.set_aside.fetch_add(1, Relaxed);
         self.advance(refused, None);
-        (self.retry_delay, self.refused_since) = (RETRY_MIN, None);
+        self.forget_failures();
         true
     }
 
-    async fn back_off(&mut self, failing_since: TimestampMs) {
-        let sender = &self.queues.sender;
-        let is_abandoned = !self.is_site && sender.engine.now_ms() > failing_since + ABANDONED_AFTER_MS;
-        let contact =
-            async { tokio::join!(sender.federation.next_contact(self.server), sleep(RETRY_AFTER_CONTACT)) };
-        tokio::select! {
-            _ = contact => {}
-            () = sleep(self.retry_delay), if !is_abandoned => {
-                self.retry_delay = (self.retry_delay * 2).min(if self.is_site { SITE_RETRY_MAX } else { RETRY_MAX });
-            }
+    async fn round(&mut self) -> Outcome {
+        let Some((progress, last)) = self.queues.next(self.server) else { return Ok(NextRound::Never) };
+        Ok(match self.attempt(progress, last).await? {
+            Next::Continue => NextRound::Now,
+            Next::BackOff(failing_since) => self.back_off(failing_since),
+        })
+    }
+
+    /// A pause that a request of the server has ended does not double.
+    fn back_off(&mut self, failing_since: TimestampMs) -> NextRound {
+        if !self.is_site && self.queues.sender.engine.now_ms() > failing_since + ABANDONED_AFTER_MS {
+            return NextRound::OnTrigger;
         }
+
+        let now = clock::Instant::now();
+        let pause = self
+            .retry
+            .filter(|(_, end)| now < *end)
+            .map_or_else(|| self.backoff.next_pause(), |(pause, _)| pause);
+        self.retry = Some((pause, now + pause));
+        NextRound::Within(pause)
+    }
+
+    fn forget_failures(&mut self) {
+        self.backoff.reset();
+        (self.retry, self.refused_since) = (None, None);
     }
 }

@@ -6,7 +6,7 @@ use std::{collections::BTreeSet, time::Duration};
 use alphorn_engine::{Engine, ReadError};
 use alphorn_model::{OwnedServerName, Position, Refusal, ServerName};
 use alphorn_store::{Membership, Outgoing, OutgoingItem, Reader};
-use tokio::time::sleep;
+use alphorn_worker::{Backoff, NextRound, Worker};
 
 use crate::sender::{queues::Queues, state::Sender};
 
@@ -34,27 +34,24 @@ struct Batch {
 
 pub(crate) async fn follow(queues: &Queues) {
     let engine = &queues.sender.engine;
-    loop {
+    let round = || async {
         let after = queues.dispatched();
         // The last record that was dispatched completely.
         let done = Position(after.0 + 1).seq().saturating_sub(1);
-        engine.notifier().wait_applied_after(done).await;
         let applied = engine.notifier().applied();
+        if applied <= done {
+            return Ok(NextRound::OnTrigger);
+        }
+
         // Events of other servers, and those in rooms that are not shared, need no look into the index.
         if engine.store().is_outgoing_unchanged(done) {
             queues.dispatch(&BTreeSet::new(), Position::end_of(applied));
-            continue;
+            return Ok(NextRound::OnTrigger);
         }
-        match dispatch(queues, after).await {
-            Ok(true) => sleep(IDLE_PAUSE).await,
-            // Short reads do not yield.
-            Ok(false) => tokio::task::yield_now().await,
-            Err(error) => {
-                tracing::warn!(%error, "could not read what other servers receive, retrying");
-                sleep(RETRY_DELAY).await;
-            }
-        }
-    }
+        Ok(NextRound::After(IDLE_PAUSE).or_now_if(!dispatch(queues, after).await?))
+    };
+    let worker = Worker::new("events for other servers").on(|| engine.next_record());
+    worker.error_backoff(Backoff::constant(RETRY_DELAY)).run(round).await;
 }
 
 /// Dispatches the next entries. Returns true if there were none.

@@ -9,7 +9,7 @@ use std::{
 use alphorn_engine::PresenceState;
 use alphorn_model::{OwnedUserId, Refusal};
 use alphorn_store::server_of;
-use tokio::time::{Instant, sleep, sleep_until};
+use alphorn_worker::{NextRound, Outcome, Worker, clock::Instant};
 
 use crate::sender::{dispatcher::destination, queues::Queues};
 
@@ -27,35 +27,50 @@ const USERS_PER_READ_MAX: usize = 100;
 type Typing = HashMap<String, BTreeSet<OwnedUserId>>;
 
 pub(crate) async fn follow(queues: &Queues) {
-    let state = queues.sender.engine.ephemeral();
-    let (mut typing, mut position) = (Typing::new(), 0);
-    let (mut repeat_typing, mut repeat_presence) = (Instant::now(), Instant::now() + PRESENCE_REPEAT);
-    loop {
-        let since = std::mem::replace(&mut position, state.position());
+    let now = Instant::now();
+    let follower = Follower {
+        queues,
+        typing: Typing::new(),
+        position: 0,
+        repeat_typing: now,
+        repeat_presence: now + PRESENCE_REPEAT,
+    };
+
+    let worker = Worker::new("typing and presence for other servers")
+        .on(|| queues.sender.engine.next_ephemeral_change());
+    worker.gather(PAUSE).run_with(follower, |follower| Box::pin(follower.round())).await;
+}
+
+struct Follower<'a> {
+    queues: &'a Queues,
+    typing: Typing,
+    /// The last change that was queued.
+    position: u64,
+    repeat_typing: Instant,
+    repeat_presence: Instant,
+}
+
+impl Follower<'_> {
+    async fn round(&mut self) -> Outcome {
+        let state = self.queues.sender.engine.ephemeral();
+        let since = std::mem::replace(&mut self.position, state.position());
         let now = Instant::now();
-        let (repeats_typing, repeats_presence) = (now >= repeat_typing, now >= repeat_presence);
+        let (repeats_typing, repeats_presence) = (now >= self.repeat_typing, now >= self.repeat_presence);
+
         let mut rooms: BTreeSet<String> = state.typing_rooms_since(since, usize::MAX).into_iter().collect();
         if repeats_typing {
-            rooms.extend(typing.keys().cloned());
-            repeat_typing = now + TYPING_REPEAT;
+            rooms.extend(self.typing.keys().cloned());
+            self.repeat_typing = now + TYPING_REPEAT;
         }
         if repeats_presence {
-            repeat_presence = now + PRESENCE_REPEAT;
+            self.repeat_presence = now + PRESENCE_REPEAT;
         }
-        let queued = async {
-            for room in rooms {
-                queue_typing(queues, &mut typing, room, repeats_typing).await?;
-            }
-            queue_presence(queues, since, repeats_presence).await
-        };
-        if let Err(error) = queued.await {
-            tracing::debug!(%error, "could not send typing or presence to other servers");
+
+        for room in rooms {
+            queue_typing(self.queues, &mut self.typing, room, repeats_typing).await?;
         }
-        sleep(PAUSE).await;
-        tokio::select! {
-            () = state.wait_changed_after(position) => {}
-            () = sleep_until(repeat_typing) => {}
-        }
+        queue_presence(self.queues, since, repeats_presence).await?;
+        Ok(NextRound::Within(self.repeat_typing - Instant::now()))
     }
 }
 

@@ -2,8 +2,8 @@
 
 use std::{sync::Arc, time::Duration};
 
-use alphorn_engine::{CursorError, supervise};
-use tokio::{task::JoinSet, time::sleep};
+use alphorn_worker::{Backoff, CursorError, NextRound, Worker};
+use tokio::task::JoinSet;
 
 use crate::sender::{
     checkpoint::Checkpoint, destination, dispatcher, ephemeral, queues::Queues, state::Sender, trimming,
@@ -13,17 +13,12 @@ use crate::sender::{
 const SAVE_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The wait after the store or the cursors failed.
-const RETRY_DELAY: Duration = Duration::from_secs(1);
+const RETRY: Backoff = Backoff::constant(Duration::from_secs(1));
 
 /// Sends transactions to all servers until it is dropped. In a cluster, one node at a time runs this.
 pub(crate) async fn send_transactions(sender: Arc<Sender>) {
-    let checkpoint = loop {
-        match Checkpoint::resume(&sender.engine, &*sender.cursors).await {
-            Ok(checkpoint) => break checkpoint,
-            Err(error) => tracing::warn!(%error, "could not load the cursors of federation, retrying"),
-        }
-        sleep(RETRY_DELAY).await;
-    };
+    let resume = || async { Ok(Checkpoint::resume(&sender.engine, &*sender.cursors).await?) };
+    let checkpoint = Worker::new("cursors of federation").error_backoff(RETRY).until_ok(resume).await;
     let queues = Arc::new(Queues::new(sender, checkpoint));
     tokio::join!(
         dispatcher::follow(&queues),
@@ -43,29 +38,25 @@ async fn start_destinations(queues: &Arc<Queues>) {
             queues.take_new().into_iter().filter(|server| queues.sender.federation.is_allowed(server))
         {
             let queues = Arc::clone(queues);
-            tasks.spawn(
-                async move { supervise("destination", || destination::serve(&queues, &server)).await },
-            );
+            tasks.spawn(async move { destination::serve(&queues, &server).await });
         }
         queues.added.notified().await;
     }
 }
 
 async fn save_checkpoints(queues: &Queues) {
-    let mut revision = None;
-    loop {
-        match save(queues, revision.take()).await {
-            Ok(saved) => {
-                revision = Some(saved);
-                sleep(SAVE_INTERVAL).await;
-                queues.moved.notified().await;
-            }
-            Err(error) => {
-                tracing::warn!(%error, "could not save the cursors of federation, retrying");
-                sleep(RETRY_DELAY).await;
-            }
-        }
-    }
+    let worker = Worker::new("cursors of federation")
+        .on_notify(&queues.moved)
+        .gather(SAVE_INTERVAL)
+        .error_backoff(RETRY);
+    worker
+        .run_with((queues, None), |(queues, revision)| {
+            Box::pin(async move {
+                *revision = Some(save(queues, revision.take()).await?);
+                Ok(NextRound::OnTrigger)
+            })
+        })
+        .await;
 }
 
 async fn save(queues: &Queues, revision: Option<u64>) -> Result<u64, CursorError> {

@@ -2,9 +2,10 @@
 
 use std::sync::{Arc, atomic::AtomicU64};
 
-use alphorn_engine::{Cursors, Engine};
+use alphorn_engine::Engine;
 use alphorn_http::{App, federation::Federation};
 use alphorn_model::{Refusal, ServerName, TimestampMs};
+use alphorn_worker::Cursors;
 
 use crate::sender::checkpoint::Checkpoint;
 

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs, fact::LogFact, feature_level};
-use tokio::time::sleep;
+use alphorn_worker::{Backoff, NextRound, Worker};
 
 use crate::sender::queues::Queues;
 
@@ -18,15 +18,9 @@ const PAUSE: Duration = Duration::from_secs(1);
 const INTERVAL: Duration = Duration::from_hours(24);
 
 pub(crate) async fn trim_daily(queues: &Queues) {
-    loop {
-        sleep(PAUSE).await;
-        match trim(queues).await {
-            Ok(true) => continue,
-            Ok(false) => {}
-            Err(error) => tracing::warn!(%error, "could not trim what other servers have received"),
-        }
-        sleep(INTERVAL).await;
-    }
+    let round = || async { Ok(NextRound::After(if trim(queues).await? { PAUSE } else { INTERVAL })) };
+    let worker = Worker::new("trimming of federation").first_after(PAUSE);
+    worker.error_backoff(Backoff::new(PAUSE, INTERVAL)).run(round).await;
 }
 
 /// Returns true if it has deleted entries.

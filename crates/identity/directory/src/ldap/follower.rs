@@ -7,13 +7,15 @@ use std::{
 };
 
 use alphorn_http::declarations::DIRECTORY;
+use alphorn_model::fact::AdministrationFact;
 use alphorn_model::{
     Aggregate, ErrorCode, Fact, Refusal,
     fact::ProvisioningFact,
     provisioning::{DirectoryGroup, DirectorySource::Ldap, PersonStatus},
 };
+use alphorn_worker::{Backoff, NextRound, Worker, next_change};
 use futures_util::{FutureExt as _, future::join_all};
-use tokio::{sync::Notify, time::sleep};
+use tokio::sync::Notify;
 
 use super::{
     connection::LdapClient,
@@ -33,9 +35,6 @@ const LISTING_TIMEOUT: Duration = Duration::from_secs(600);
 /// Accounts that are changed at the same time, so that they share flushes.
 const PARALLEL_UPDATES: usize = 16;
 
-/// How soon a declaration stops even a run that has begun.
-const SWITCH_INTERVAL: Duration = Duration::from_millis(250);
-
 /// What the two loops tell each other.
 #[derive(Default)]
 struct Signals {
@@ -46,70 +45,91 @@ struct Signals {
 
 pub(crate) async fn follow(directory: &Directory) {
     let Some(client) = &directory.ldap else { return };
-    let until_off = async |is_off: bool| {
-        while directory.app.settings().is_switched_off(DIRECTORY) != is_off {
-            sleep(SWITCH_INTERVAL).await;
-        }
+    let is_off = || directory.app.settings().is_switched_off(DIRECTORY);
+    let is_setting =
+        |fact: &Fact| matches!(fact, Fact::Administration(AdministrationFact::SettingsChanged { .. }));
+    let settings = directory.engine().changes(is_setting);
+
+    // A declaration stops even a run that has begun.
+    let until_off = || {
+        Worker::new("LDAP directory")
+            .on_change(&settings)
+            .run(|| async { Ok(if is_off() { NextRound::Never } else { NextRound::OnTrigger }) })
     };
-    loop {
-        until_off(false).await;
+    let round = || async {
+        if is_off() {
+            return Ok(NextRound::OnTrigger);
+        }
         let signals = Signals::default();
         tokio::select! {
-            () = until_off(true) => {}
+            () = until_off() => {}
             () = Box::pin(repeat_runs(directory, client, &signals)) => {}
             () = Box::pin(repeat_checks(directory, client, &signals)) => {}
         }
-    }
+        Ok(NextRound::Now)
+    };
+    Worker::new("LDAP directory").waits_for_others().on_change(&settings).run(round).await;
 }
 
 async fn repeat_runs(directory: &Directory, client: &LdapClient, signals: &Signals) {
-    let mut requests = directory.run_requests.clone();
-    loop {
-        requests.mark_unchanged();
-        let pause = match Box::pin(run(directory, client)).await {
-            Ok(has_changed_people) => {
-                signals.has_run.fetch_or(has_changed_people, Relaxed);
-                client.settings.run_interval
-            }
-            Err(error) => {
-                signals.has_run.store(true, Relaxed);
-                tracing::warn!(%error, "could not apply the changes of the LDAP directory, retrying");
-                client.settings.check_interval
-            }
-        };
+    let round = || async {
+        let result = Box::pin(run(directory, client)).await;
+        signals.has_run.fetch_or(!matches!(result, Ok(false)), Relaxed);
+        result?;
+        Ok(NextRound::Within(client.settings.run_interval))
+    };
+
+    let requested = || async {
         tokio::select! {
-            Ok(()) = requests.changed() => {}
+            () = next_change(&directory.run_requests) => {}
             () = signals.needs_run.notified() => {}
-            () = sleep(pause) => {}
         }
-    }
+    };
+    let worker = Worker::new("changes of the LDAP directory")
+        .on_change(&directory.run_requests)
+        .on_notify(&signals.needs_run);
+    worker
+        .retry_on(requested)
+        .error_backoff(Backoff::constant(client.settings.check_interval))
+        .run(round)
+        .await;
 }
 
 async fn repeat_checks(directory: &Directory, client: &LdapClient, signals: &Signals) {
-    // The last response that was processed completely; `Some(None)` if no server could be used.
-    let mut previous: Option<Option<Statuses>> = None;
-    loop {
-        // Somebody can come and leave between two checks, and get an account from a run in the meantime.
-        let (has_run, now) = (signals.has_run.swap(false, Relaxed), directory.engine().now_ms());
-        let read =
-            client.on_any_server(STATUS_TIMEOUT, move |connection| read_statuses(connection, now).boxed());
-        let statuses = read.await.ok();
-        let has_changed = previous.as_ref().is_some_and(|previous| *previous != statuses);
-        let result = match &statuses {
-            Some(statuses) if has_changed || has_run || previous.is_none() => {
-                lock_leavers(directory, statuses, now).await
-            }
-            _ => Ok(false),
-        };
-        if has_changed || !matches!(result, Ok(false)) {
-            signals.needs_run.notify_one();
+    let worker = Worker::new("leavers of the LDAP directory")
+        .error_backoff(Backoff::constant(client.settings.check_interval));
+    worker
+        .run_with((directory, client, signals, None), |(directory, client, signals, previous)| {
+            Box::pin(check(directory, client, signals, previous))
+        })
+        .await;
+}
+
+/// `previous` is the last response that was processed completely; `Some(None)` if no server could be used.
+async fn check(
+    directory: &Directory,
+    client: &LdapClient,
+    signals: &Signals,
+    previous: &mut Option<Option<Statuses>>,
+) -> alphorn_worker::Outcome {
+    // Somebody can come and leave between two checks, and get an account from a run in the meantime.
+    let (has_run, now) = (signals.has_run.swap(false, Relaxed), directory.engine().now_ms());
+    let read = client.on_any_server(STATUS_TIMEOUT, move |connection| read_statuses(connection, now).boxed());
+    let statuses = read.await.ok();
+    let has_changed = previous.as_ref().is_some_and(|previous| *previous != statuses);
+    let result = match &statuses {
+        Some(statuses) if has_changed || has_run || previous.is_none() => {
+            lock_leavers(directory, statuses, now).await
         }
-        if let Err(error) = &result {
-            tracing::warn!(%error, "could not lock people who have left, retrying");
-        }
-        previous = result.is_ok().then_some(statuses);
-        sleep(client.settings.check_interval).await;
+        _ => Ok(false),
+    };
+    if has_changed || !matches!(result, Ok(false)) {
+        signals.needs_run.notify_one();
     }
+
+    *previous = result.is_ok().then_some(statuses);
+    result?;
+    Ok(NextRound::After(client.settings.check_interval))
 }
 
 /// Returns true if there were leavers, whether or not they could be locked. The run that follows reports the problems.

@@ -4,19 +4,16 @@ use alphorn_model::{
     Refusal,
     provisioning::{DirectoryPerson, DirectorySource::Scim, PersonStatus},
 };
+use alphorn_worker::Worker;
 
-use crate::{
-    people::Update,
-    service::{Directory, RETRY_INTERVAL},
-};
+use crate::{people::Update, service::Directory};
 
 const PEOPLE_PER_READ: usize = 500;
 
 pub(crate) async fn update_links(directory: &Directory) {
-    while let Err(error) = try_update_links(directory).await {
-        tracing::warn!(%error, "could not link people to the OpenID provider, retrying");
-        tokio::time::sleep(RETRY_INTERVAL).await;
-    }
+    Worker::new("links to the OpenID provider")
+        .until_ok(|| async { Ok(try_update_links(directory).await?) })
+        .await;
 }
 
 async fn try_update_links(directory: &Directory) -> Result<(), Refusal> {

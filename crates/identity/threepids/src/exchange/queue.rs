@@ -7,6 +7,7 @@ use std::time::Duration;
 use alphorn_engine::{Engine, token_hash};
 use alphorn_http::App;
 use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs, fact::AccountFact, feature_level};
+use alphorn_worker::{NextRound, Worker};
 use futures_util::future::join_all;
 use serde_json::json;
 
@@ -80,15 +81,16 @@ fn open(engine: &Engine, sealed: &str) -> Option<(Claim, TimestampMs)> {
 
 /// Forwards the invites whose first attempt has failed, until the future is dropped. Only one node of a cluster runs this.
 pub async fn forward_queued_invites(app: App) {
-    loop {
+    let round = || async {
         // Invites for several accounts at the same moment can exceed the limit.
-        let waiting = app.engine().read(|reader| Ok(reader.queued_invites(2 * QUEUED_MAX)?)).await;
+        let waiting = app.engine().read(|reader| Ok(reader.queued_invites(2 * QUEUED_MAX)?)).await?;
         let mut attempts = Vec::new();
-        for invite in waiting.unwrap_or_default() {
+        for invite in waiting {
             let entry = open(app.engine(), &invite.claim);
             attempts.push(attempt(app.clone(), invite.user, invite.id, entry));
         }
         join_all(attempts).await;
-        tokio::time::sleep(INTERVAL).await;
-    }
+        Ok(NextRound::After(INTERVAL))
+    };
+    Worker::new("invites by address").run(round).await;
 }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use alphorn_model::TimestampMs;
+use alphorn_worker::clock;
 
 use crate::server::{PushServer, peers::PeerMessage};
 
@@ -17,7 +18,7 @@ pub(crate) async fn confirm_rings(server: &PushServer) {
     let statuses = &server.statuses;
     loop {
         statuses.rung.notified().await;
-        tokio::time::sleep(CHECK_INTERVAL).await;
+        clock::sleep(CHECK_INTERVAL).await;
         let (now, mut new) = (server.engine().now_ms(), Vec::new());
         let mut rings = std::mem::take(&mut *statuses.rings.lock());
         rings.retain(|channel, ring| {

@@ -4,7 +4,6 @@ use std::path::{Path, PathBuf};
 
 use alphorn_config::Config;
 use alphorn_config::time::format_time;
-use alphorn_engine::FileCursors;
 use alphorn_host::cluster;
 use alphorn_host::data_dir::{DataDir, read_text};
 use alphorn_host::output::Output;
@@ -14,6 +13,7 @@ use alphorn_maintenance::{epoch, store};
 use alphorn_model::fact::{Actor, AdministrationFact, AuditAction};
 use alphorn_model::{Clock as _, Fact, Seq, SystemClock};
 use alphorn_store::maintenance::{self, LogEnd, Loss, LostRecord};
+use alphorn_worker::FileCursors;
 use anyhow::Context as _;
 use serde_json::json;
 

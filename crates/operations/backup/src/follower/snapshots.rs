@@ -4,10 +4,10 @@ use std::{fs::File, io::Read as _, sync::Arc, time::Duration};
 
 use alphorn_model::TimestampMs;
 use alphorn_store::{Store, maintenance};
+use alphorn_worker::{activity, clock, clock::Instant};
 use bytes::Bytes;
 use flate2::Compression;
 use parking_lot::Mutex;
-use tokio::time::Instant;
 
 use super::{Follower, Next};
 use crate::{
@@ -157,7 +157,7 @@ impl Follower {
                 Err(error) if start.elapsed() < PATIENCE => self.note("snapshot", Some(&error)),
                 result => return result.inspect(|()| self.note("snapshot", None)),
             }
-            tokio::time::sleep(self.plan.interval()).await;
+            activity::rest(clock::sleep(self.plan.interval())).await;
         }
     }
 }

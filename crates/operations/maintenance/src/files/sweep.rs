@@ -10,6 +10,7 @@ use alphorn_log::jetstream::ClusterHandle;
 use alphorn_media::storage::{Storage, UnusedKeys};
 use alphorn_media::{BlobKey, StorageError};
 use alphorn_model::TimestampMs;
+use alphorn_worker::{Backoff, NextRound, Worker};
 use futures_util::FutureExt as _;
 
 const HOUR_MS: TimestampMs = 3_600_000;
@@ -37,24 +38,24 @@ impl Sweeper {
         }
     }
 
-    pub(super) async fn run(self: Arc<Self>) {
-        let (mut last_ms, mut wait_ms) = (self.engine.now_ms(), RETRY_MS);
+    pub(super) async fn run(self) {
+        let schedule = (self.engine.now_ms(), RETRY_MS);
+        let worker =
+            Worker::new("unused files").error_backoff(Backoff::constant(Duration::from_millis(RETRY_MS)));
 
-        loop {
-            tokio::time::sleep(CLOCK_INTERVAL).await;
-            if self.engine.now_ms().abs_diff(last_ms) < wait_ms || !(self.is_responsible)() {
-                continue;
-            }
-
-            last_ms = self.engine.now_ms();
-            wait_ms = match self.sweep().await {
-                Ok(()) => INTERVAL_MS,
-                Err(error) => {
-                    tracing::warn!(%error, "could not remove unused files, retrying");
-                    RETRY_MS
-                }
-            };
-        }
+        // The time of day decides, so that a machine that was suspended catches up.
+        worker
+            .run_with((self, schedule), |(sweeper, (last_ms, wait_ms))| {
+                Box::pin(async move {
+                    if sweeper.engine.now_ms().abs_diff(*last_ms) >= *wait_ms && (sweeper.is_responsible)() {
+                        (*last_ms, *wait_ms) = (sweeper.engine.now_ms(), 0);
+                        sweeper.sweep().await?;
+                        *wait_ms = INTERVAL_MS;
+                    }
+                    Ok(NextRound::Every(CLOCK_INTERVAL))
+                })
+            })
+            .await;
     }
 
     async fn sweep(&self) -> anyhow::Result<()> {

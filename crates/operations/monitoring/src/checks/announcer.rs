@@ -6,12 +6,16 @@ mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use alphorn_engine::{AdministratorAlerts, CursorError, Cursors};
+use alphorn_engine::AdministratorAlerts;
 use alphorn_host::checks::CheckResult;
 use alphorn_host::doctor::{Announcement, Finding, Grade, Nature};
 use alphorn_model::{Refusal, TimestampMs};
+use alphorn_worker::{
+    Backoff, Cursor, CursorError, Cursors, NextRound, Outcome, Worker,
+    clock::{Instant, TimeAwake},
+};
 use serde::{Deserialize, Serialize};
 
 use super::{CheckList, marked};
@@ -19,8 +23,13 @@ use super::{CheckList, marked};
 alphorn_texts::fields!(Texts);
 
 const CURSOR: &str = "episodes";
+/// The pause between rounds while a finding waits to be announced.
 const INTERVAL: Duration = Duration::from_secs(2);
 const EPISODES_MAX: usize = 200;
+/// Most checks end within this time of each other.
+const GATHERING: Duration = Duration::from_millis(500);
+/// Checks have results much more often, unless the machine was paused.
+const GAP_MAX: Duration = Duration::from_secs(180);
 /// How long a finding has to be good before its end is announced.
 const CALM: Duration = Duration::from_secs(10);
 /// If it fails again within this time, it then has to be good for as long. That limits the messages about a flapping service.
@@ -134,41 +143,75 @@ impl Tracker {
 
 /// Announces until the future is dropped. One node at a time runs this.
 pub(super) async fn run(list: CheckList, alerts: Arc<dyn AdministratorAlerts>, cursors: Arc<dyn Cursors>) {
-    let mut tracker = Tracker::default();
-    loop {
-        let Err(error) = follow(&list, &mut tracker, &*alerts, &*cursors).await;
-        tracing::warn!(%error, "could not tell the administrators of a check, retrying");
-        tokio::time::sleep(CALM).await;
-    }
+    let worker = Worker::new("announcements of checks").on_change(&list.checks.changes()).gather(GATHERING);
+    let announcer = Announcer {
+        list,
+        alerts,
+        cursors,
+        tracker: Tracker::default(),
+        awake: TimeAwake::default(),
+        saved: None,
+    };
+    worker
+        .error_backoff(Backoff::constant(CALM))
+        .run_with(announcer, |announcer| Box::pin(announcer.round()))
+        .await;
 }
 
-async fn follow(
-    list: &CheckList,
-    tracker: &mut Tracker,
-    alerts: &dyn AdministratorAlerts,
-    cursors: &dyn Cursors,
-) -> Result<std::convert::Infallible, CursorError> {
-    let (text, mut revision) = cursors.load(CURSOR).await?.unwrap_or_default();
-    let mut saved: BTreeMap<String, Episode> = serde_json::from_str(&text).unwrap_or_default();
-    // What could not be saved, as on a full disk, is announced late rather than never.
-    for (id, episode) in &saved {
-        tracker.episodes.entry(id.clone()).or_insert_with(|| episode.clone());
-    }
-    loop {
-        tokio::time::sleep(INTERVAL).await;
+struct Announcer {
+    list: CheckList,
+    alerts: Arc<dyn AdministratorAlerts>,
+    cursors: Arc<dyn Cursors>,
+    tracker: Tracker,
+    awake: TimeAwake,
+    /// The saved episodes, which are loaded again after a failure.
+    saved: Option<(Cursor, BTreeMap<String, Episode>)>,
+}
+
+impl Announcer {
+    async fn round(&mut self) -> Outcome {
+        let (mut cursor, mut saved) = match self.saved.take() {
+            Some(saved) => saved,
+            None => self.load().await?,
+        };
+        let Self { list, alerts, tracker, awake, .. } = self;
+
+        // A finding has not lasted through a time in which nobody has checked it.
+        if awake.note_round(GAP_MAX).is_zero() {
+            tracker.changed_at.clear();
+        }
+
         let mut results = list.checks.last_results();
         for result in &mut results {
             result.findings = marked(&list.settings, std::mem::take(&mut result.findings));
         }
         tracker.observe(&results, Texts::of(alerts.language()), (Instant::now(), list.engine.now_ms()));
         if tracker.episodes != saved {
-            revision = cursors.save(CURSOR, serde_json::to_string(&tracker.episodes)?, revision).await?;
+            cursor.save(serde_json::to_string(&tracker.episodes)?).await?;
             saved.clone_from(&tracker.episodes);
         }
+
         for episode in tracker.episodes.values_mut() {
-            episode.send(alerts).await?;
+            episode.send(&**alerts).await?;
             episode.is_announced = true;
         }
         tracker.episodes.retain(|_, episode| !episode.has_ended);
+
+        let is_settled = tracker.changed_at.is_empty();
+        let has_sent = tracker.episodes != saved;
+        self.saved = Some((cursor, saved));
+        Ok(if is_settled { NextRound::OnTrigger } else { NextRound::Within(INTERVAL) }.or_now_if(has_sent))
+    }
+
+    async fn load(&mut self) -> Result<(Cursor, BTreeMap<String, Episode>), CursorError> {
+        let (cursor, text) = Cursor::load(&self.cursors, CURSOR).await?;
+        let saved: BTreeMap<String, Episode> =
+            serde_json::from_str(&text.unwrap_or_default()).unwrap_or_default();
+
+        // What could not be saved, as on a full disk, is announced late rather than never.
+        for (id, episode) in &saved {
+            self.tracker.episodes.entry(id.clone()).or_insert_with(|| episode.clone());
+        }
+        Ok((cursor, saved))
     }
 }
