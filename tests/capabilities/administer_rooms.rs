@@ -1,7 +1,6 @@
 //! Administrators manage rooms and reports.
 
-use std::time::{Duration, Instant};
-
+use alphorn_tests::wait;
 use alphorn_tests::{Server, User, segment};
 use serde_json::{Value, json};
 
@@ -27,15 +26,8 @@ async fn list_rooms(root: &User, query: &str) -> Vec<String> {
 }
 
 async fn wait_until(root: &User, room: &str, condition: impl Fn(&Value) -> bool) {
-    let end = Instant::now() + Duration::from_secs(20);
-    loop {
-        let details = root.get(&room_path(room, "")).await.expect_ok();
-        if condition(&details["room"]) {
-            return;
-        }
-        assert!(Instant::now() < end, "{details}");
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
+    let details = async || root.get(&room_path(room, "")).await.expect_ok()["room"].take();
+    wait::for_value(room, details, condition).await;
 }
 
 #[tokio::test]

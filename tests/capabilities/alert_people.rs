@@ -19,15 +19,22 @@ use alphorn_tests::alerts::{
     until, wait_for_chat,
 };
 use alphorn_tests::user::room_path;
-use alphorn_tests::{Response, Server, User, segment};
+use alphorn_tests::{Response, Server, ServerBuilder, User, segment};
 use futures_util::future::join_all;
 use http::Method;
 use serde_json::{Value, json};
 
 /// Starts a server with providers, an officer and nurses.
 async fn hospital<const N: usize>(config: &str) -> (Server, Providers, User, [User; N]) {
+    hospital_on(Server::builder(), config).await
+}
+
+async fn hospital_on<const N: usize>(
+    builder: ServerBuilder,
+    config: &str,
+) -> (Server, Providers, User, [User; N]) {
     let providers = Providers::start().await;
-    let server = Server::builder().config(&providers.config).config(config).start().await;
+    let server = builder.config(&providers.config).config(config).start().await;
     let nurses = join_all((0..N).map(|index| nurse(&server, index))).await;
     let officer = officer(&server).await;
     (server, providers, officer, nurses.try_into().ok().unwrap())

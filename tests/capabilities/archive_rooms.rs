@@ -6,10 +6,9 @@ mod mistakes;
 mod rooms;
 mod supervision;
 
-use std::time::{Duration, Instant};
-
 use alphorn_archive_keys::{SealedKey, vodozemac::base64_decode};
 use alphorn_tests::stored_log::JSON;
+use alphorn_tests::wait;
 use alphorn_tests::{
     Server, User,
     archive::{
@@ -95,14 +94,10 @@ impl Bank {
 }
 
 async fn eventually<T>(what: impl Fn() -> String, attempt: impl AsyncFn() -> Result<T, Value>) -> T {
-    let deadline = Instant::now() + Duration::from_secs(60);
-    loop {
-        match attempt().await {
-            Ok(value) => return value,
-            Err(last) => assert!(Instant::now() < deadline, "found {last}, waiting for {}", what()),
-        }
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
+    wait::eventually("the archive", async || {
+        attempt().await.map_err(|last| format!("{last}, instead of {}", what()))
+    })
+    .await
 }
 
 /// Waits for a notice of the archive to a person, and returns its text.

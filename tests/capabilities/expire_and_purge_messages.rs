@@ -1,7 +1,8 @@
 //! Messages are deleted when their room's retention period ends, or when the room is purged.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use alphorn_tests::wait;
 use alphorn_tests::{Server, User, segment};
 use serde_json::{Value, json};
 
@@ -18,11 +19,7 @@ fn admin_path(room: &str, rest: &str) -> String {
 }
 
 async fn wait_until<F: Future<Output = bool>>(failure: &str, condition: impl Fn() -> F) {
-    let end = Instant::now() + Duration::from_secs(60);
-    while !condition().await {
-        assert!(Instant::now() < end, "{failure}");
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
+    wait::until(failure, async || condition().await).await;
 }
 
 /// Returns all responses that can contain content of a room, as one string.

@@ -4,9 +4,8 @@ mod ldap;
 mod ldap_server;
 mod scim;
 
-use std::time::{Duration, Instant};
-
 use alphorn_tests::server::SERVER_NAME;
+use alphorn_tests::wait;
 use alphorn_tests::{Server, User, segment};
 use serde_json::{Value, json};
 
@@ -21,15 +20,7 @@ fn user_id(name: &str) -> String {
 
 /// Repeats a request until its response satisfies a condition, for at most the minute in which leavers must be out.
 async fn until(user: &User, path: &str, is_done: impl Fn(&Value) -> bool) -> Value {
-    let end = Instant::now() + Duration::from_secs(60);
-    loop {
-        let body = user.get(path).await.json();
-        if is_done(&body) {
-            return body;
-        }
-        assert!(Instant::now() < end, "{path}: {body}");
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
+    wait::for_value(path, async || user.get(path).await.json(), is_done).await
 }
 
 fn person_path(name: &str) -> String {

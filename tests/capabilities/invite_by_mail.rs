@@ -1,10 +1,10 @@
 //! Administrators invite people by e-mail.
 
 use std::net::SocketAddr;
-use std::time::{Duration, Instant};
 
 use alphorn_tests::server::SERVER_NAME;
 use alphorn_tests::smtp::{ReceivedMail, STALLED, SmtpServer};
+use alphorn_tests::wait;
 use alphorn_tests::{Server, User};
 use serde_json::{Value, json};
 
@@ -30,12 +30,12 @@ async fn import(root: &User, names: &[&str]) -> Vec<String> {
 }
 
 async fn wait_for_mails(server: &SmtpServer, count: usize) -> Vec<ReceivedMail> {
-    let end = Instant::now() + Duration::from_secs(120);
-    while server.mails().len() < count {
-        assert!(Instant::now() < end, "{:?}", server.mails());
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
-    server.mails()
+    let enough = async || {
+        Some(server.mails())
+            .filter(|mails| mails.len() >= count)
+            .ok_or_else(|| format!("{:?}", server.mails()))
+    };
+    wait::eventually("the e-mails", enough).await
 }
 
 fn code_in(mail: &ReceivedMail) -> &str {
@@ -64,15 +64,12 @@ async fn invitations_are_sent_although_the_mail_server_and_the_server_fail() {
     server.post("/_alphorn/v1/invitation/accept", accept).await.expect_ok();
 
     // The administrator sees which address was refused.
-    let end = Instant::now() + Duration::from_secs(20);
-    let state = loop {
-        let state = root.get(&mails).await.expect_ok();
-        if state["waiting"] == 0 {
-            break state;
-        }
-        assert!(Instant::now() < end, "{state}");
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    };
+    let state = wait::for_value(
+        "no waiting e-mail",
+        async || root.get(&mails).await.expect_ok(),
+        |state| state["waiting"] == 0,
+    )
+    .await;
     assert_eq!(state["refused"][0]["user_id"], people[2]);
     assert!(state["refused"][0]["reason"].as_str().unwrap().contains("no such person"), "{state}");
     assert_eq!(smtp.mails().len(), 2);
@@ -95,9 +92,11 @@ async fn without_a_mail_server_nobody_is_invited_by_mail() {
 #[tokio::test]
 async fn a_stalled_connection_does_not_stop_the_other_invitations() {
     let mail = SmtpServer::start(SmtpServer::free_address().unwrap()).await.unwrap();
-    let server = Server::builder().config(&config(mail.address)).start().await;
+    let server = Server::builder().moving_clock().config(&config(mail.address)).start().await;
     let root = administrator(&server).await;
     let request = json!({"user_ids": import(&root, &[STALLED, "zoe"]).await, "language": "en"});
     root.post(&format!("{ADMIN}/people/invitation_mails"), request).await.expect_ok();
-    assert!(wait_for_mails(&mail, 1).await[0].recipient.contains("zoe"));
+    // The time limit of the connection is real, and the pause after it is not.
+    server.pass_until("the other invitation", async || !mail.mails().is_empty()).await;
+    assert!(mail.mails()[0].recipient.contains("zoe"));
 }

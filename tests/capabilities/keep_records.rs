@@ -9,8 +9,6 @@ mod purged_history;
 mod random_orders;
 mod stream;
 
-use std::time::{Duration, Instant};
-
 use alphorn_tests::{Response, Server, User, segment};
 use rusqlite::{Connection, OpenFlags};
 use serde_json::{Value, json};
@@ -49,10 +47,11 @@ impl Attachment {
 
 impl Office {
     async fn open() -> Self {
-        Self::on(Server::start().await).await
+        Self::with("").await
     }
 
-    async fn on(server: Server) -> Self {
+    async fn with(config: &str) -> Self {
+        let server = Server::builder().moving_clock().config(config).start().await;
         let root = administrator(&server).await;
         let (rita, remo) = (server.register("rita").await, server.register("remo").await);
         for user in [&rita, &remo] {
@@ -115,20 +114,9 @@ impl Office {
         self.query("SELECT id FROM media")
     }
 
-    /// Waits until retention has brought a condition about. After a slow round it pauses for long, so the server is
-    /// restarted from time to time, which starts a round.
-    async fn wait_for(&mut self, what: &str, is_done: impl Fn(&Self) -> bool) {
-        let start = Instant::now();
-        let mut restart_after = Duration::from_secs(10);
-        while !is_done(self) {
-            assert!(start.elapsed() < Duration::from_secs(240), "timed out waiting until {what}");
-            if start.elapsed() > restart_after {
-                self.server.stop().await;
-                self.server.start_again().await;
-                restart_after = start.elapsed() * 2;
-            }
-            tokio::time::sleep(Duration::from_millis(250)).await;
-        }
+    /// Lets time pass until retention has brought a condition about.
+    async fn wait_for(&self, what: &str, is_done: impl Fn(&Self) -> bool) {
+        self.server.pass_until(what, async || is_done(self)).await;
     }
 
     /// Stops the server, and checks that its tables are what a rebuild derives.

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use alphorn_tests::wait;
 use alphorn_tests::{Server, User, segment};
 use serde_json::{Value, json};
 
@@ -44,11 +45,13 @@ async fn joined_rooms(user: &User) -> Vec<String> {
 async fn wait_for_rooms(user: &User, expected: &[&String]) {
     let mut expected: Vec<String> = expected.iter().map(|room| (*room).clone()).collect();
     expected.sort();
-    let end = Instant::now() + Duration::from_secs(20);
-    while joined_rooms(user).await != expected {
-        assert!(Instant::now() < end, "{:?} instead of {expected:?}", joined_rooms(user).await);
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
+    let expected = json!(expected);
+    wait::for_value(
+        &expected.to_string(),
+        async || json!(joined_rooms(user).await),
+        |rooms| *rooms == expected,
+    )
+    .await;
 }
 
 #[tokio::test]

@@ -1,9 +1,8 @@
 //! Sticky events (MSC4354) reach all members of a room, however many events follow them.
 
-use std::time::Duration;
-
 use alphorn_tests::server::PASSWORD;
 use alphorn_tests::user::{new_transaction_id, room_path};
+use alphorn_tests::wait;
 use alphorn_tests::{Response, Server, User, segment};
 use serde_json::{Value, json};
 
@@ -66,12 +65,7 @@ async fn two_members() -> (Server, User, User, String) {
 }
 
 async fn wait_until_sticky(user: &User, room: &str, count: usize) {
-    let wait = async {
-        while initial(user, room).await.len() != count {
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
-    };
-    assert!(tokio::time::timeout(Duration::from_secs(60), wait).await.is_ok(), "expected {count} events");
+    wait::until(&format!("{count} events"), async || initial(user, room).await.len() == count).await;
 }
 
 #[tokio::test]

@@ -22,8 +22,12 @@ async fn openid(user: &User) -> Value {
 
 /// A server with calls on a free port, and two people in a room.
 async fn start() -> (Server, User, User, String) {
+    start_on(Server::builder()).await
+}
+
+async fn start_on(builder: alphorn_tests::ServerBuilder) -> (Server, User, User, String) {
     let config = "public_base_url = \"http://localhost\"\n[calls]\nlisten = \"127.0.0.1:0\"\n";
-    let server = Server::builder().config(config).start().await;
+    let server = builder.config(config).start().await;
     let (anna, ben) = (server.register("anna").await, server.register("ben").await);
     // Clients let all members take part in calls when they create a room.
     let levels = json!({"events": {MEMBER: 0}});
@@ -102,7 +106,7 @@ async fn participants_who_are_gone_leave_the_call_also_after_a_restart() {
 
 #[tokio::test]
 async fn scheduled_messages_can_be_cancelled_and_are_scheduled_once() {
-    let (_server, anna, ben, room) = start().await;
+    let (server, anna, ben, room) = start_on(Server::builder().moving_clock()).await;
     let path = format!("/_matrix/client/v3/rooms/{}/delayed_event/m.room.message/once", segment(&room));
     let body = json!({"delay_ms": DELAY_MS, "content": {"msgtype": "m.text", "body": "tea"}});
     let first = anna.put(&path, body.clone()).await.expect_ok();
@@ -112,7 +116,7 @@ async fn scheduled_messages_can_be_cancelled_and_are_scheduled_once() {
     assert_eq!(listed["delayed_events"][0]["content"]["body"], "tea");
     anna.post(&format!("{DELAYED}/{id}/cancel"), json!({})).await.expect_ok();
     anna.post(&format!("{DELAYED}/{id}/cancel"), json!({})).await.expect_ok();
-    tokio::time::sleep(Duration::from_millis(DELAY_MS + 1_000)).await;
+    server.advance(Duration::from_millis(DELAY_MS + 1_000)).await;
     assert!(!ben.messages(&room).await.iter().any(|event| event["content"]["body"] == "tea"));
     let zero = json!({"delay_ms": 0, "content": {}});
     anna.put(&path.replace("once", "zero"), zero).await.expect_error(400, "M_INVALID_PARAM");

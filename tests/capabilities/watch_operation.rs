@@ -9,6 +9,7 @@ use std::time::Duration;
 use alphorn_model::{Clock as _, SystemClock};
 use alphorn_tests::nodes::Nodes;
 use alphorn_tests::user::room_path;
+use alphorn_tests::wait;
 use alphorn_tests::{Server, User};
 use serde_json::{Map, Value, json};
 
@@ -27,15 +28,7 @@ fn figure<'a>(report: &'a Value, id: &str) -> &'a Value {
 }
 
 async fn wait_for_report(root: &User, is_expected: impl Fn(&Value) -> bool) -> Value {
-    let end = tokio::time::Instant::now() + TIMEOUT;
-    loop {
-        let report = report(root).await;
-        if is_expected(&report) {
-            return report;
-        }
-        assert!(tokio::time::Instant::now() < end, "{report}");
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
+    wait::for_value("the report", async || report(root).await, is_expected).await
 }
 
 async fn run(server: &Server, arguments: &[&str]) -> String {

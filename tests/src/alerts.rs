@@ -9,20 +9,17 @@ pub mod outage;
 pub mod providers;
 pub mod watcher;
 
-use std::time::{Duration, Instant};
-
 use serde_json::{Value, json};
 
 use crate::server::SERVER_NAME;
 use crate::sms::SmsGateway;
 use crate::smtp::SmtpServer;
 use crate::user::new_transaction_id;
+pub use crate::wait::until;
 use crate::{Response, Server, User, segment};
 
 /// The path of the alerts API.
 pub const ALERTS: &str = "/_alphorn/v1/alerts";
-
-const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// A mail server and two SMS gateways.
 pub struct Providers {
@@ -50,15 +47,6 @@ impl Providers {
             second_sms.config("second"),
         );
         Self { smtp, sms, second_sms, config }
-    }
-}
-
-/// Waits until a condition holds.
-pub async fn until(what: &str, mut holds: impl AsyncFnMut() -> bool) {
-    let start = Instant::now();
-    while !holds().await {
-        assert!(start.elapsed() < TIMEOUT, "timed out: {what}");
-        tokio::time::sleep(Duration::from_millis(50)).await;
     }
 }
 

@@ -22,10 +22,22 @@ pub fn alphorn() -> Result<PathBuf, String> {
 /// # Errors
 /// If it cannot be built.
 pub fn next_release() -> Result<PathBuf, String> {
-    const NAME: &str = "alphorn-next-release";
     static BINARY: OnceLock<Result<PathBuf, String>> = OnceLock::new();
-    let neighbour = environment("ALPHORN_BIN").map(|path| Path::new(&path).with_file_name(NAME));
-    BINARY.get_or_init(|| locate(NAME, neighbour.filter(|path| path.is_file()))).clone()
+    BINARY.get_or_init(|| variant("alphorn-next-release")).clone()
+}
+
+/// Returns the program whose clock tests can move. It is found like [`next_release`].
+///
+/// # Errors
+/// If it cannot be built.
+pub fn moving_clock() -> Result<PathBuf, String> {
+    static BINARY: OnceLock<Result<PathBuf, String>> = OnceLock::new();
+    BINARY.get_or_init(|| variant("alphorn-moving-clock")).clone()
+}
+
+fn variant(name: &str) -> Result<PathBuf, String> {
+    let neighbour = environment("ALPHORN_BIN").map(|path| Path::new(&path).with_file_name(name));
+    locate(name, neighbour.filter(|path| path.is_file()))
 }
 
 /// Returns an environment variable that configures a test program.

@@ -51,6 +51,7 @@ pub mod smtp;
 pub mod stored_log;
 pub mod tcp_proxy;
 pub mod user;
+pub mod wait;
 pub mod working_day;
 
 pub use crate::http::{Client, HttpError, Response, segment};

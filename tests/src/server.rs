@@ -1,5 +1,6 @@
 //! A real server process with its own folder, which is killed at the end of the test.
 
+mod clock;
 mod config;
 mod log;
 
@@ -77,6 +78,7 @@ pub struct ServerBuilder {
     home: Option<PathBuf>,
     address: Option<SocketAddr>,
     is_standalone: bool,
+    has_moving_clock: bool,
 }
 
 impl ServerBuilder {
@@ -84,6 +86,12 @@ impl ServerBuilder {
     #[must_use]
     pub fn standalone(self) -> Self {
         Self { is_standalone: true, ..self }
+    }
+
+    /// Runs `alphorn-moving-clock`, whose time [`Server::advance`] can move.
+    #[must_use]
+    pub fn moving_clock(self) -> Self {
+        Self { has_moving_clock: true, ..self }
     }
 
     /// Sets the address of the server. Default: a free port on loopback.
@@ -153,6 +161,7 @@ impl ServerBuilder {
     pub fn prepare(self) -> Result<Server, ServerError> {
         let binary = match self.binary {
             Some(binary) => binary,
+            None if self.has_moving_clock => binary::moving_clock().map_err(ServerError::Binary)?,
             None => binary::alphorn().map_err(ServerError::Binary)?,
         };
         let home = Home::create(self.home).map_err(|error| ServerError::System("create a folder", error))?;
@@ -547,7 +556,7 @@ impl Server {
                 command.env_remove(name);
             }
         }
-        command.args(arguments).arg("--config").arg(self.config_file());
+        command.args(arguments).arg("--config").arg(self.config_file()).env("MOVING_CLOCK", self.home.path());
         command
     }
 

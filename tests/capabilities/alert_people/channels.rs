@@ -9,7 +9,9 @@ use alphorn_tests::sms::{Behaviour, SmsGateway};
 use alphorn_tests::smtp::ReceivedMail;
 use serde_json::json;
 
-use super::{answer, hospital, numbers, text_of};
+use alphorn_tests::Server;
+
+use super::{answer, hospital, hospital_on, numbers, text_of};
 
 #[tokio::test]
 async fn the_second_gateway_takes_over_for_those_who_have_not_answered_and_officers_are_warned() {
@@ -117,14 +119,14 @@ async fn a_message_in_doubt_is_repeated_with_its_id_after_a_crash() {
 
 #[tokio::test]
 async fn an_alert_that_expired_during_an_outage_goes_only_to_the_duty_officer() {
-    let (mut server, providers, officer, [anna]) = hospital("").await;
+    let (mut server, providers, officer, [anna]) = hospital_on(Server::builder().moving_clock(), "").await;
     let mut plan = plan("Fire");
     let first = json!({ "audience": plan["steps"][0]["audience"], "wait_seconds": 4 });
     plan["steps"] = json!([first, { "sms": true, "wait_seconds": 1 }]);
     plan["lifetime_seconds"] = 6.into();
     raise(&officer, plan).await;
     server.kill();
-    tokio::time::sleep(Duration::from_secs(6)).await;
+    server.advance(Duration::from_secs(6)).await;
     server.start_again().await;
     wait_for_chat(&anna, "EXPIRED: Fire").await;
     until("the report", async || !providers.sms.messages("ANSWERS MISSING").is_empty()).await;

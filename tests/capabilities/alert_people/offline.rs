@@ -79,7 +79,7 @@ async fn a_plan_outlasts_the_erasure_of_its_publisher_and_goes_when_it_is_withdr
 
 #[tokio::test]
 async fn an_answer_that_has_waited_counts_with_its_time_unless_there_is_a_later_one() {
-    let server = Server::start().await;
+    let server = Server::builder().moving_clock().start().await;
     let (officer, anna) = (officer(&server).await, nurse(&server, 1).await);
     let alert = raise(&officer, plan("Fire")).await;
     let inbox = anna.get(&format!("{ALERTS}/inbox")).await.expect_ok();
@@ -91,7 +91,7 @@ async fn an_answer_that_has_waited_counts_with_its_time_unless_there_is_a_later_
     assert_eq!(recipient(&officer, &alert, &anna.user_id).await["answer"]["at"], given_at);
 
     // Longer than a device's clock can be wrong.
-    tokio::time::sleep(std::time::Duration::from_secs(6)).await;
+    server.advance(std::time::Duration::from_secs(6)).await;
     anna.put(&format!("{alert}/answer"), json!({ "choice": 1 })).await.expect_ok();
     assert_eq!(send_late().await.expect_status(409)["io.alphorn.reason"], "superseded");
     assert_eq!(recipient(&officer, &alert, &anna.user_id).await["answer"]["choice"], 1);

@@ -1,7 +1,6 @@
 //! Administrators add, pause and remove services.
 
-use std::time::Duration;
-
+use alphorn_tests::wait;
 use alphorn_tests::{Server, User, segment};
 use serde_json::{Value, json};
 
@@ -10,15 +9,9 @@ use crate::admin_api::{ADMIN, administrator};
 
 /// Waits until the state of the first service's transactions has a value.
 async fn wait_for_delivery(root: &User, field: &str, expected: Value) {
-    let mut delivery = Value::Null;
-    for _ in 0..200 {
-        delivery = root.get(&format!("{API}/services")).await.expect_ok()["services"][0]["delivery"].take();
-        if delivery[field] == expected {
-            break;
-        }
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
-    assert_eq!(delivery[field], expected, "{delivery}");
+    let delivery =
+        async || root.get(&format!("{API}/services")).await.expect_ok()["services"][0]["delivery"].take();
+    wait::for_value(field, delivery, |delivery| delivery[field] == expected).await;
 }
 
 #[tokio::test]

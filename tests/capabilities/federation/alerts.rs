@@ -6,6 +6,7 @@ use alphorn_tests::alerts::{
 };
 use alphorn_tests::segment;
 use alphorn_tests::sites::Sites;
+use alphorn_tests::wait;
 use serde_json::{Value, json};
 
 /// Site 0 is headquarters. Site 1 accepts its alerts and has providers; further sites do neither.
@@ -29,8 +30,12 @@ fn plan_for(title: &str, audience: &[Value]) -> Value {
 }
 
 async fn wait_for_board(officer: &User, alert: &str, pointer: &str, value: Value) -> Value {
-    until(pointer, async || officer.get(alert).await.expect_ok().pointer(pointer) == Some(&value)).await;
-    officer.get(alert).await.expect_ok()
+    wait::for_value(
+        pointer,
+        async || officer.get(alert).await.expect_ok(),
+        |board| board.pointer(pointer) == Some(&value),
+    )
+    .await
 }
 
 /// Returns the newest alert in a person's inbox, once it satisfies a condition.

@@ -1,7 +1,6 @@
 //! What people and administrators see of the links between sites.
 
-use std::time::{Duration, Instant};
-
+use alphorn_tests::wait;
 use alphorn_tests::{Server, User, alerts::until, segment, sites::Sites};
 use serde_json::{Value, json};
 
@@ -11,15 +10,8 @@ const API: &str = "/_alphorn/v1/federation";
 
 /// Waits until the first other site in a list meets a condition, and returns it.
 async fn wait_for_site(user: &User, list: &str, condition: impl Fn(&Value) -> bool) -> Value {
-    let deadline = Instant::now() + Duration::from_secs(60);
-    loop {
-        let site = user.get(&format!("{API}/{list}")).await.expect_ok()["sites"][0].take();
-        if condition(&site) {
-            return site;
-        }
-        assert!(Instant::now() < deadline, "{site}");
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
+    let site = async || user.get(&format!("{API}/{list}")).await.expect_ok()["sites"][0].take();
+    wait::for_value(list, site, condition).await
 }
 
 /// Repeats a command until it prints a text.

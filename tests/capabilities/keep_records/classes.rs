@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use alphorn_tests::caller::{Caller, Role, request_token};
-use alphorn_tests::{Server, User, alerts::until, archive::command, sites::Sites, user::room_path};
+use alphorn_tests::{User, alerts::until, archive::command, sites::Sites, user::room_path};
 use http::Method;
 use serde_json::{Value, json};
 
@@ -113,7 +113,7 @@ async fn a_direct_room_gets_the_strictest_default_of_its_members() {
 
 #[tokio::test]
 async fn a_shorter_lifetime_is_previewed_and_hides_without_destroying() {
-    let mut office = Office::open().await;
+    let office = Office::open().await;
     let (long, short) =
         (json!({ "name": "Notes", "lifetime_ms": YEAR }), json!({ "name": "Notes", "lifetime_ms": 1_000 }));
     change(&office.rita, &save("notes", &long)).await.expect_ok();
@@ -127,7 +127,7 @@ async fn a_shorter_lifetime_is_previewed_and_hides_without_destroying() {
         rooms.push(room);
     }
     // The messages must be older than the new lifetime.
-    tokio::time::sleep(Duration::from_millis(1_100)).await;
+    office.server.advance(Duration::from_millis(1_100)).await;
     let expected =
         json!({ "messages": 3, "rooms": 2, "files": 0, "is_partial": false, "needs_second_person": true });
     assert_eq!(preview(&office.rita, &save("notes", &short)).await, expected);
@@ -148,7 +148,7 @@ async fn a_shorter_lifetime_is_previewed_and_hides_without_destroying() {
 
 #[tokio::test]
 async fn the_disposal_stops_after_a_twentieth_of_all_messages_and_asks() {
-    let mut office = Office::open().await;
+    let office = Office::open().await;
     change(&office.rita, &save("brief", &json!({ "name": "Brief", "lifetime_ms": 1_000 }))).await.expect_ok();
     let anna = office.server.register("anna").await;
     let room = anna.create_room(json!({ "io.alphorn.class": "brief" })).await;
@@ -184,7 +184,7 @@ async fn one_records_manager_cannot_end_messages_that_had_no_lifetime() {
 #[tokio::test]
 async fn hidden_files_cannot_fill_the_disk() {
     let limits = "[limits]\nmax_media_bytes_per_user = 1000";
-    let mut office = Office::on(Server::builder().config(limits).start().await).await;
+    let mut office = Office::with(limits).await;
     change(&office.rita, &save("care", &json!({ "name": "Care", "lifetime_ms": YEAR }))).await.expect_ok();
     let anna = office.server.register("anna").await;
     let room = anna.create_room(json!({ "io.alphorn.class": "care" })).await;
@@ -221,8 +221,7 @@ async fn other_servers_receive_nothing_after_a_class_has_become_local() {
 
 #[tokio::test]
 async fn a_class_ends_and_forbids_calls_until_two_people_allow_them() {
-    let office =
-        Office::on(Server::builder().config("[calls]\nlisten = \"127.0.0.1:0\"\n").start().await).await;
+    let office = Office::with("[calls]\nlisten = \"127.0.0.1:0\"\n").await;
     let anna = office.server.register("anna").await;
     let open = save("desk", &json!({ "name": "Desk" }));
     change(&office.rita, &open).await.expect_ok();

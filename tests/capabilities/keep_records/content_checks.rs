@@ -1,6 +1,6 @@
 //! The rules that the web client checks before it sends, and the blocks and reasons that it reports.
 
-use alphorn_tests::{Response, Server, User, alerts::until, segment, user::room_path};
+use alphorn_tests::{Response, User, alerts::until, segment, user::room_path};
 use serde_json::{Value, json};
 
 use super::{API, Office, change, confirm, preview};
@@ -98,7 +98,7 @@ async fn one_person_tightens_a_rule_and_two_weaken_it() {
 #[tokio::test]
 async fn a_client_learns_the_class_and_the_outsiders_of_its_own_rooms() {
     let config = "[registration]\nmode = \"open\"\nallow_guests = true";
-    let office = Office::on(Server::builder().config(config).start().await).await;
+    let office = Office::with(config).await;
     add_classes(&office).await;
     change(&office.rita, &save("patients", &patient_rule())).await.expect_ok();
     let anna = &office.root;

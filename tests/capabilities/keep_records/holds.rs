@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use alphorn_tests::{Server, User, user::room_path};
+use alphorn_tests::{User, user::room_path};
 use serde_json::{Value, json};
 
 use super::{
@@ -69,8 +69,7 @@ async fn only_records_managers_know_of_holds_and_two_of_them_release_one() {
 
 #[tokio::test]
 async fn under_a_hold_deleting_hides_and_the_release_destroys() {
-    let server = Server::builder().config("[compatibility]\nself_destructing_messages = true").start().await;
-    let mut office = Office::on(server).await;
+    let mut office = Office::with("[compatibility]\nself_destructing_messages = true").await;
     let (anna, ben) = (office.server.register("anna").await, office.server.register("ben").await);
     let public = json!({ "preset": "public_chat", "name": "word-name" });
     let (expiring, purged) = (ben.create_room(public.clone()).await, ben.create_room(public).await);
@@ -162,7 +161,7 @@ async fn assert_the_release_destroys(office: &mut Office, files: &[Attachment]) 
 
 #[tokio::test]
 async fn a_hold_covers_its_period_and_the_unknown_files_of_encrypted_rooms() {
-    let mut office = Office::open().await;
+    let office = Office::open().await;
     let ben = office.server.register("ben").await;
     let room = ben.create_room(json!({})).await;
     ben.send_text(&room, "before the period").await;

@@ -262,7 +262,7 @@ async fn nothing_is_destroyed_before_the_journal_has_it_and_segments_go_when_no_
 
 #[tokio::test]
 async fn files_stay_as_long_as_the_rooms_of_their_uploader_and_a_missing_one_is_recorded() {
-    let mut office = Office::open().await;
+    let office = Office::open().await;
     let (archive, folder) = (Archive::set_up(&office.server).await, office.server.data_dir());
     let (rita, remo) = (office.rita.clone(), office.remo.clone());
     let room = rita.create_room(json!({})).await;

@@ -169,7 +169,7 @@ impl Order {
     }
 }
 
-async fn settle(office: &mut Office, orders: &[Order], what: &str) {
+async fn settle(office: &Office, orders: &[Order], what: &str) {
     let is_settled = |office: &Office| {
         let (listed, log, files) = (office.listed(), office.log(), office.stored_files());
         orders.iter().all(|order| order.is_settled(&listed, &log, &files))
@@ -178,7 +178,7 @@ async fn settle(office: &mut Office, orders: &[Order], what: &str) {
 }
 
 /// The stream of a cluster keeps all that was destroyed, until a backup has the log and the stream is trimmed.
-async fn trim_the_stream(office: &mut Office, orders: &[Order]) {
+async fn trim_the_stream(office: &Office, orders: &[Order]) {
     let records = stream::records(&office.server);
     for message in orders.iter().flat_map(|order| &order.messages) {
         assert!(records.contains(&message.sent.word), "the search must find {}", message.sent.word);
@@ -214,7 +214,7 @@ async fn run_on_one_server(count: usize, random: &mut StdRng) {
         }
     }
     office.crash().await;
-    settle(&mut office, &orders, "what is due is hidden, and destroyed unless it is held").await;
+    settle(&office, &orders, "what is due is hidden, and destroyed unless it is held").await;
     for order in &mut orders {
         order.assert_nothing_is_lost(&office).await;
         for (id, _) in order.holds.drain(..) {
@@ -222,9 +222,9 @@ async fn run_on_one_server(count: usize, random: &mut StdRng) {
         }
     }
     office.crash().await;
-    settle(&mut office, &orders, "what the holds kept is destroyed").await;
+    settle(&office, &orders, "what the holds kept is destroyed").await;
     if office.server.cluster_name().is_some() {
-        trim_the_stream(&mut office, &orders).await;
+        trim_the_stream(&office, &orders).await;
     }
     let (log, files) = (office.log(), office.stored_files());
     for message in orders.iter().filter(|order| !order.is_due()).flat_map(|order| &order.messages) {
