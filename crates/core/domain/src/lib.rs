@@ -4,6 +4,7 @@
 
 pub mod decide;
 pub mod graph;
+mod history_visibility;
 pub mod jws;
 pub mod pdu;
 pub mod read;

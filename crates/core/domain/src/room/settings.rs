@@ -8,7 +8,7 @@ use serde::Deserialize;
 use serde_json::value::RawValue;
 
 use super::RoomState;
-use crate::read::HistoryVisibility;
+use crate::history_visibility::HistoryVisibility;
 
 /// Maximum number of rooms in a restricted join rule. Further ones are ignored.
 const ALLOW_ROOMS_MAX: usize = 100;
