@@ -98,12 +98,6 @@ impl Engine {
     }
 }
 
-/// The fact that an invitation by e-mail is no longer necessary, because the person gets another one.
-pub(crate) fn cancel_mail(reader: &Reader<'_>, user: &str) -> Result<Option<Fact>, ReadError> {
-    let cancel = |mail: InvitationMail| Fact::Mail(MailFact::InvitationDone { up_to: mail.position });
-    Ok(reader.invitation_mail(user)?.map(cancel))
-}
-
 fn email_of(reader: &Reader<'_>, user: &str) -> Result<Option<String>, ReadError> {
     let stored = reader.profile_field(user, EMAIL)?;
     let address: Option<String> = stored.and_then(|value| serde_json::from_str(value.get()).ok());

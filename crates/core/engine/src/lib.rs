@@ -14,6 +14,7 @@ mod background;
 pub mod budget;
 pub mod call_list;
 mod call_membership;
+mod class_refusals;
 mod closed_room;
 mod closed_rooms;
 mod delayed_events;
@@ -45,6 +46,7 @@ mod presence_queue;
 mod priority;
 mod public_keys;
 pub mod push;
+mod read_error;
 mod reads;
 mod recovery;
 mod retention;
@@ -103,7 +105,8 @@ pub use password_hashes::check_identity_unexposed;
 pub use passwords::{PasswordCost, Passwords};
 pub use priority::Priority;
 pub use public_keys::{FALLBACK_KEYS, PublicKeys, SIGNED_DEVICES_ONLY};
-pub use reads::{Query, ReadError};
+pub use read_error::ReadError;
+pub use reads::Query;
 pub use recovery::{
     OFFICERS_MAX, RECOVERY_OFFICERS, RECOVERY_REQUIRED, RecoveryHandle, RecoveryPolicy, recovery_policy,
 };

@@ -2,18 +2,16 @@
 
 use std::time::{Duration, Instant};
 
-use alphorn_domain::jws::Flaw;
-use alphorn_model::{ErrorCode, Refusal, Seq};
+use alphorn_model::{Refusal, Seq};
 use alphorn_store::{Reader, StoreError};
 use futures_util::future::BoxFuture;
 use tokio::time::timeout;
 
 use crate::{
-    Engine,
+    Engine, ReadError,
     budget::{Caller, Rate, Subject},
     erased::Erased,
     fair_queue::{FairQueue, Turn},
-    faults,
 };
 
 /// Longest duration of one read of a request.
@@ -27,9 +25,6 @@ const AHEAD_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// How long a request waits for this node if it is behind.
 const BEHIND_TIMEOUT: Duration = Duration::from_secs(20);
-
-/// When clients should repeat a request that timed out. The server may have been busy.
-const TIMEOUT_RETRY_MS: u64 = 10_000;
 
 /// Longest duration of a read on a thread of the runtime. It is then repeated on a thread that may block. This is longer
 /// than a time slice of the kernel, or a busy machine would repeat every read that it has preempted.
@@ -200,61 +195,4 @@ pub(crate) fn erase<T: Send + 'static>(
     read: impl FnOnce(&Reader<'_>) -> Result<T, ReadError> + Send + 'static,
 ) -> Box<Query> {
     Box::new(move |reader| read(reader).map(Erased::new))
-}
-
-/// Why a query or a decision on a snapshot returned early.
-#[derive(Debug)]
-pub enum ReadError {
-    /// The request is refused.
-    Refused(Refusal),
-    /// The store failed.
-    Store(StoreError),
-}
-
-impl ReadError {
-    /// The refusal for the client. A failure of the store is logged here.
-    #[must_use]
-    pub fn into_refusal(self) -> Refusal {
-        match self {
-            Self::Refused(refusal) => refusal,
-            Self::Store(StoreError::NumberOutOfRange) => {
-                Refusal::not_found("not found: a number of the request is too large")
-            }
-            Self::Store(StoreError::Timeout) => {
-                faults::count_read_timeout();
-                Refusal::new(ErrorCode::LimitExceeded, "the request took too long: ask for less at once")
-                    .with("retry_after_ms", TIMEOUT_RETRY_MS)
-            }
-            Self::Store(error) if error.is_damage() => {
-                tracing::error!(%error, "store read failed");
-                Refusal::new(
-                    ErrorCode::Unknown,
-                    "the server's database is damaged: an administrator has to repair it",
-                )
-                .with_status(500)
-            }
-            Self::Store(error) => {
-                tracing::error!(%error, "store read failed");
-                Refusal::internal()
-            }
-        }
-    }
-}
-
-impl From<Refusal> for ReadError {
-    fn from(refusal: Refusal) -> Self {
-        Self::Refused(refusal)
-    }
-}
-
-impl From<Flaw> for ReadError {
-    fn from(flaw: Flaw) -> Self {
-        Refusal::invalid_param(flaw.0).into()
-    }
-}
-
-impl From<StoreError> for ReadError {
-    fn from(error: StoreError) -> Self {
-        Self::Store(error)
-    }
 }

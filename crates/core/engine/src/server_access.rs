@@ -5,7 +5,7 @@ use alphorn_model::{Refusal, ServerName, compliance::Invitees};
 use alphorn_store::Reader;
 use serde_json::Value;
 
-use crate::{Engine, ReadError, rooms::classes, view::EventHead};
+use crate::{Engine, ReadError, class_refusals::outsider_refusal, view::EventHead};
 
 /// Returns the content of a current state event with an empty key. A redaction does not lift a restriction.
 pub(crate) fn state_content(reader: &Reader<'_>, room: i64, event_type: &str) -> Result<Value, ReadError> {
@@ -40,7 +40,7 @@ impl Engine {
         if let Some(stored) =
             reader.room_class(room)?.filter(|stored| stored.class.invitees == Invitees::Local)
         {
-            return Err(classes::outsider_refusal(&stored.class).into());
+            return Err(outsider_refusal(&stored.class).into());
         }
         if let Some(missing) =
             Self::residency(reader, room)?.into_iter().find(|label| !labels.contains(label))

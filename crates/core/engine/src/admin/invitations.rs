@@ -1,7 +1,10 @@
 //! Invitations to accounts: the invited person sets the password with a code, once.
 
-use alphorn_model::{Aggregate, ErrorCode, Fact, OwnedUserId, Refusal, TimestampMs, fact::AccountFact};
-use alphorn_store::{Account, Reader};
+use alphorn_model::{
+    Aggregate, ErrorCode, Fact, OwnedUserId, Refusal, TimestampMs,
+    fact::{AccountFact, MailFact},
+};
+use alphorn_store::{Account, InvitationMail, Reader};
 
 use super::{
     Admin,
@@ -10,9 +13,7 @@ use super::{
 use crate::{
     DeviceSignOut, Engine, HistoryBackup, InvitationCode, NewAccount, ReadError,
     accounts::{find_account, find_active_account},
-    history_backup,
-    invitation_mails::cancel_mail,
-    sign_out_facts, token_hash,
+    history_backup, sign_out_facts, token_hash,
 };
 
 impl Admin {
@@ -147,6 +148,12 @@ impl<'a> InvitationHandle<'a> {
             .await?;
         Ok(user_id)
     }
+}
+
+/// The fact that an invitation by e-mail is no longer necessary, because the person gets another one.
+fn cancel_mail(reader: &Reader<'_>, user: &str) -> Result<Option<Fact>, ReadError> {
+    let cancel = |mail: InvitationMail| Fact::Mail(MailFact::InvitationDone { up_to: mail.position });
+    Ok(reader.invitation_mail(user)?.map(cancel))
 }
 
 fn invalid_invitation() -> Refusal {

@@ -8,8 +8,8 @@ use alphorn_model::{
 use alphorn_store::{Membership, Reader, StoredClass};
 use serde_json::{Map, Value, json};
 
-use super::{RoomCommand, classes::refusal, loaded_room::LoadedRoom};
-use crate::ReadError;
+use super::{RoomCommand, loaded_room::LoadedRoom};
+use crate::{ReadError, class_refusals::refusal};
 
 /// The state event that keeps members out of the names of rooms. Specification: MSC4171.
 pub(crate) const FUNCTIONAL_MEMBERS: &str = "io.element.functional_members";

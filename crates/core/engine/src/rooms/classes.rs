@@ -15,21 +15,14 @@ use alphorn_store::{Membership, Reader, StoredClass, server_of};
 use serde_json::{Value, json};
 
 use super::RoomCommand;
-use crate::{ReadError, call_membership::enters_call};
+use crate::{
+    ReadError,
+    call_membership::enters_call,
+    class_refusals::{outsider_refusal, refusal},
+};
 
 /// The types of events that classes restrict.
 const RESTRICTED_TYPES: [&str; 3] = ["m.room.member", "m.room.third_party_invite", RESIDENCY];
-
-/// A refusal that names the class for clients.
-pub(crate) fn refusal(class: &Class, rule: &str) -> Refusal {
-    Refusal::forbidden(format!("the class '{}' {rule}", class.name))
-        .with("io.alphorn.class", class.name.as_str())
-}
-
-/// The refusal for somebody whom a class does not admit.
-pub(crate) fn outsider_refusal(class: &Class) -> Refusal {
-    refusal(class, "admits only people with an account on this server")
-}
 
 /// Checks that calls are allowed in the rooms of a class.
 ///
