@@ -13,9 +13,9 @@ use crate::{
     client::Client,
     config::HandlerConfig,
     failed_sign_ins::FailedSignIns,
-    federation::Federation,
     last_seen::LastSeenCache,
     limit::RateLimits,
+    other_servers::Federation,
     password_directory::PasswordDirectory,
     pending_joins::PendingJoins,
     receive_body::BodyMemory,
@@ -23,7 +23,7 @@ use crate::{
     shutdown::Shutdown,
     sign_in_rules::SignInRules,
     sync_positions::SyncPositions,
-    uiaa::UiaaSessions,
+    uiaa_sessions::UiaaSessions,
 };
 
 /// Password checks that can wait for one network, and for all networks. Each check is slow by design.

@@ -2,17 +2,16 @@
 //! belongs to one operation, user and set of parameters. Specification: Client-Server API, "User-Interactive
 //! Authentication API".
 
-mod sessions;
 mod stages;
 
 use alphorn_engine::token_hash;
 use alphorn_model::{ErrorCode, Refusal, UserId, secret};
 use serde_json::{Map, Value, json};
 
-use self::sessions::Session;
-pub use self::sessions::Stage;
-pub(crate) use self::sessions::UiaaSessions;
-use crate::{ApiError, App, Client, Confirmation, PeerAddr, ThirdParties};
+use crate::{
+    ApiError, App, Client, Confirmation, PeerAddr, ThirdParties,
+    uiaa_sessions::{Session, Stage},
+};
 
 /// Separates the session of the password from that of the page, if a client can choose between them.
 const SESSION_SEPARATOR: char = '~';

@@ -28,7 +28,7 @@ pub enum Stage {
 }
 
 impl Stage {
-    pub(super) const fn as_str(self) -> &'static str {
+    pub(crate) const fn as_str(self) -> &'static str {
         match self {
             Self::Password => "m.login.password",
             Self::Dummy => "m.login.dummy",
@@ -38,7 +38,7 @@ impl Stage {
         }
     }
 
-    pub(super) fn parse(name: &str) -> Option<Self> {
+    pub(crate) fn parse(name: &str) -> Option<Self> {
         [Self::Password, Self::Dummy, Self::RegistrationToken, Self::Email, Self::Captcha]
             .into_iter()
             .find(|it| it.as_str() == name)
@@ -46,22 +46,22 @@ impl Stage {
 }
 
 /// An authentication in progress.
-pub(super) struct Session {
-    pub(super) operation: String,
-    pub(super) user: Option<String>,
+pub(crate) struct Session {
+    pub(crate) operation: String,
+    pub(crate) user: Option<String>,
     /// A hash of fixed parameters, which can be large and are only compared.
-    pub(super) fingerprint: Option<String>,
-    pub(super) remembered: Value,
-    pub(super) outcome: Option<String>,
-    pub(super) completed: Vec<Stage>,
-    pub(super) registration_token: Option<String>,
-    pub(super) address_proof: Option<String>,
+    pub(crate) fingerprint: Option<String>,
+    pub(crate) remembered: Value,
+    pub(crate) outcome: Option<String>,
+    pub(crate) completed: Vec<Stage>,
+    pub(crate) registration_token: Option<String>,
+    pub(crate) address_proof: Option<String>,
 }
 
 /// The sessions of this node.
 pub(crate) struct UiaaSessions {
     /// Separate, so that requests without an access token cannot evict the sessions of users.
-    pub(super) unauthenticated: TtlCache<Session>,
+    pub(crate) unauthenticated: TtlCache<Session>,
     users: TtlCache<Session>,
 }
 
@@ -75,7 +75,7 @@ impl Default for UiaaSessions {
 }
 
 impl UiaaSessions {
-    pub(super) const fn sessions(&self, known_user: bool) -> &TtlCache<Session> {
+    pub(crate) const fn sessions(&self, known_user: bool) -> &TtlCache<Session> {
         if known_user { &self.users } else { &self.unauthenticated }
     }
 }
