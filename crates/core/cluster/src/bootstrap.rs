@@ -341,7 +341,7 @@ pub(crate) fn count_quarantined(database: &Path) -> Result<usize, BootstrapError
     Ok(count)
 }
 
-pub(crate) fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
+fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
     let mut path = path.as_os_str().to_owned();
     path.push(suffix);
     PathBuf::from(path)

@@ -21,7 +21,6 @@ use super::{
     BUSY, CHUNK_BYTES, RequestKind, SnapshotError, SnapshotRequest, SnapshotResponse, broadcast_subject,
     node_subject,
 };
-use crate::bootstrap::with_suffix;
 
 /// A snapshot without requests for this long is deleted.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
@@ -88,7 +87,7 @@ pub async fn serve_snapshots(cluster: ClusterHandle, secret: Zeroizing<String>, 
 
 impl SnapshotServer {
     fn temporary_path(&self) -> PathBuf {
-        with_suffix(self.store.path(), ".lent")
+        self.store.path().with_added_extension("lent")
     }
 
     async fn respond(self: &Arc<Self>, message: &Message) {
