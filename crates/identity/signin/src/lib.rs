@@ -4,6 +4,7 @@
 mod account_names;
 mod api;
 pub mod cli;
+mod client_certificate;
 pub mod config;
 mod confirmation;
 mod context;
@@ -33,11 +34,9 @@ use axum::{Extension, Router};
 
 use self::{policy::SessionTerms, providers::Provider, shared::SharedEntries};
 
+pub use client_certificate::ClientCertificate;
 pub use oauth::check_untrusted;
-pub use providers::{
-    cas_response::{CasPerson, parse_cas_response},
-    client_certificate::ClientCertificate,
-};
+pub use providers::cas_response::{CasPerson, parse_cas_response};
 pub use settings::{
     CasSettings, LogoutEffect, NetworkFilter, PasswordMode, Policy, ProviderSettings, Settings, usable_origin,
 };

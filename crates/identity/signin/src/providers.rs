@@ -4,7 +4,6 @@
 pub(crate) mod accounts;
 mod cas;
 pub(crate) mod cas_response;
-pub(crate) mod client_certificate;
 mod exchanges;
 mod health;
 mod http_client;
@@ -29,7 +28,7 @@ use tokio::{sync::Mutex, time::Instant};
 
 use self::{exchanges::Exchanges, http_client::HttpClient};
 use crate::{
-    SignIn,
+    SignIn, client_certificate,
     form::{clean, encode},
     settings::ProviderSettings,
     texts::Text,

@@ -9,7 +9,7 @@ use ring::{
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject as _};
 use serde_json::json;
 
-pub(super) const ASSERTION_TYPE: &str = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer";
+pub(crate) const ASSERTION_TYPE: &str = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer";
 
 const LIFETIME_SECONDS: u64 = 300;
 
@@ -42,7 +42,7 @@ impl ClientCertificate {
     }
 
     /// Returns an assertion for one request to a token endpoint.
-    pub(super) fn assertion(&self, client_id: &str, endpoint: &str, id: &str, now_s: u64) -> Option<String> {
+    pub(crate) fn assertion(&self, client_id: &str, endpoint: &str, id: &str, now_s: u64) -> Option<String> {
         let claims = json!({
             "iss": client_id, "sub": client_id, "aud": endpoint, "jti": id,
             "iat": now_s, "nbf": now_s, "exp": now_s + LIFETIME_SECONDS,
