@@ -1,17 +1,9 @@
-//! LDAP and Active Directory: a follower reads people and groups, and a bind checks passwords. RFC 4511.
+//! The follower that reads people and groups from LDAP and Active Directory.
 
-mod connection;
-mod entry;
 mod follower;
 mod listing;
 mod members;
-mod password_state;
-mod passwords;
 mod plan;
-mod settings;
 
-pub use connection::LdapClient;
 pub(crate) use follower::{follow, preview};
 pub(crate) use listing::test_server;
-pub(crate) use passwords::LdapPasswords;
-pub use settings::{LdapSettings, is_filter, parse_url};

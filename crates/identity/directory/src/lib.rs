@@ -8,6 +8,7 @@ pub mod config;
 mod groups;
 mod health;
 mod ldap;
+mod ldap_client;
 mod metrics;
 mod people;
 mod placement;
@@ -24,7 +25,7 @@ use alphorn_http::App;
 use axum::{Extension, Router};
 
 pub use health::Health;
-pub use ldap::{LdapClient, LdapSettings, is_filter, parse_url};
+pub use ldap_client::{LdapClient, LdapSettings, is_filter, parse_url};
 pub use scim::{ScimError, patch_user};
 pub use service::{Directory, Settings};
 

@@ -10,7 +10,7 @@ use alphorn_model::{
 };
 use tokio::sync::watch;
 
-use crate::ldap::{LdapClient, LdapPasswords};
+use crate::ldap_client::{LdapClient, LdapPasswords};
 
 /// The configuration of directories.
 pub struct Settings {

@@ -11,7 +11,8 @@ use tokio::sync::SemaphorePermit;
 use super::{call::Call, tokens::Token};
 use crate::queries::Queries as _;
 use crate::{
-    ldap::{self, LdapClient},
+    ldap,
+    ldap_client::LdapClient,
     removal_limit::scim_unlimited_until,
     report::{Problem, Report, change_scim_problems, scim_problems},
     scim,

@@ -18,12 +18,12 @@ use futures_util::{FutureExt as _, future::join_all};
 use tokio::sync::Notify;
 
 use super::{
-    connection::LdapClient,
     listing::{STATUS_TIMEOUT, Statuses, read_listing, read_statuses},
     plan::{GroupUpdate, PEOPLE_PER_READ, Plan, plan_leavers, read_accounts},
 };
 use crate::queries::Queries as _;
 use crate::{
+    ldap_client::LdapClient,
     people::{Outcome, Update},
     report::{Problem, ProblemKind, Report},
     service::Directory,

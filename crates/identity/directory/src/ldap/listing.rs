@@ -10,13 +10,9 @@ use alphorn_model::provisioning::{DirectoryPerson, DirectorySource, PersonStatus
 use ldap3::Scope;
 use serde_json::Map;
 
-use super::{
-    connection::{Connection, LdapClient, LdapError, within},
-    entry::{Entry, dn_key},
-    members::{LdapGroup, read_groups},
-    settings::LdapSettings,
-};
+use super::members::{LdapGroup, read_groups};
 use crate::{
+    ldap_client::{Connection, Entry, LdapClient, LdapError, LdapSettings, dn_key, within},
     people::{FIELDS, PEOPLE_MAX},
     report::{Problem, ProblemKind},
     text::clean_line,

@@ -7,12 +7,9 @@ use std::{
 
 use ldap3::Scope;
 
-use super::{
-    connection::{Connection, LdapError},
-    entry::{Entry, dn_key},
-};
 use crate::{
     groups::GROUPS_MAX,
+    ldap_client::{Connection, Entry, LdapError, dn_key},
     report::{Problem, ProblemKind},
     text::clean_line,
 };

@@ -11,8 +11,8 @@ const GUID_ORDER: [usize; 16] = [3, 2, 1, 0, 5, 4, 7, 6, 8, 9, 10, 11, 12, 13, 1
 const ID_BYTES_MAX: usize = 255;
 
 /// An entry. The names of attributes are in lower case.
-pub(super) struct Entry {
-    pub(super) dn: String,
+pub(crate) struct Entry {
+    pub(crate) dn: String,
     attributes: HashMap<String, Vec<Vec<u8>>>,
 }
 
@@ -38,7 +38,7 @@ impl Entry {
     }
 
     /// The first value of an attribute, unless it is empty. GUIDs are converted to text.
-    pub(super) fn text(&self, attribute: &str) -> Option<String> {
+    pub(crate) fn text(&self, attribute: &str) -> Option<String> {
         let value = self.attributes.get(&attribute.to_ascii_lowercase())?.first()?;
         let text =
             if is_guid(attribute) { guid_text(value)? } else { String::from_utf8(value.clone()).ok()? };
@@ -46,13 +46,13 @@ impl Entry {
     }
 
     /// Like [`Entry::text`], for an id, which cannot be shortened.
-    pub(super) fn id(&self, attribute: &str) -> Option<String> {
+    pub(crate) fn id(&self, attribute: &str) -> Option<String> {
         self.text(attribute).filter(|id| id.len() <= ID_BYTES_MAX)
     }
 
     /// Returns the values of an attribute, and where the next part starts if there is one. Active Directory sends long
     /// lists in parts, with names such as `member;range=0-1499`.
-    pub(super) fn values(&self, attribute: &str) -> (Vec<String>, Option<usize>) {
+    pub(crate) fn values(&self, attribute: &str) -> (Vec<String>, Option<usize>) {
         let attribute = attribute.to_ascii_lowercase();
         let (prefix, mut found, mut next) = (format!("{attribute};range="), Vec::new(), None);
         for (name, values) in &self.attributes {
@@ -91,7 +91,7 @@ pub(super) fn id_filter(attribute: &str, id: &str) -> String {
 }
 
 /// Returns a DN without differences of case and spaces around its parts.
-pub(super) fn dn_key(dn: &str) -> String {
+pub(crate) fn dn_key(dn: &str) -> String {
     // Escaped commas belong to a value.
     dn.to_lowercase()
         .replace(r"\\", r"\5c")

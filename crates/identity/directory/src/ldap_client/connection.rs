@@ -37,7 +37,7 @@ const BYTES_MAX: usize = 256 << 20;
 pub(crate) struct LdapError(String);
 
 impl LdapError {
-    pub(super) fn new(step: &str, cause: impl std::fmt::Display) -> Self {
+    pub(crate) fn new(step: &str, cause: impl std::fmt::Display) -> Self {
         Self(clean_line(&format!("{step}: {cause}")))
     }
 }
@@ -65,7 +65,7 @@ impl LdapClient {
     }
 
     /// Tries `work` on one server after another, on each for at most `duration`.
-    pub(super) async fn on_any_server<T>(
+    pub(crate) async fn on_any_server<T>(
         &self,
         duration: Duration,
         work: impl Fn(Connection) -> BoxFuture<'static, Result<T, LdapError>>,
@@ -95,7 +95,7 @@ impl LdapClient {
     }
 
     /// Connects to a server, and binds as the account that searches.
-    pub(super) async fn connect(&self, url: &str) -> Result<Connection, LdapError> {
+    pub(crate) async fn connect(&self, url: &str) -> Result<Connection, LdapError> {
         let connect = async {
             let failed = |error: &dyn std::fmt::Display| LdapError::new("connect", error);
             let (host, port) = parse_url(url).ok_or_else(|| failed(&"invalid URL"))?;
@@ -120,7 +120,7 @@ impl LdapClient {
     }
 }
 
-pub(super) async fn within<T>(
+pub(crate) async fn within<T>(
     duration: Duration,
     step: &str,
     work: impl Future<Output = Result<T, LdapError>>,
@@ -129,8 +129,8 @@ pub(super) async fn within<T>(
 }
 
 /// A connection. It is closed when this value is dropped.
-pub(super) struct Connection {
-    pub(super) settings: Arc<LdapSettings>,
+pub(crate) struct Connection {
+    pub(crate) settings: Arc<LdapSettings>,
     ldap: Ldap,
     driver: AbortHandle,
     bytes: usize,
@@ -144,7 +144,7 @@ impl Drop for Connection {
 
 impl Connection {
     /// Returns all matching entries. An incomplete result, such as one cut off at a size limit, is an error.
-    pub(super) async fn search(
+    pub(crate) async fn search(
         &mut self,
         (base, scope): (&str, Scope),
         filter: &str,

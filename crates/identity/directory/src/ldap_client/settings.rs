@@ -65,7 +65,7 @@ pub fn is_filter(filter: &str) -> bool {
 
 impl LdapSettings {
     /// The filter for disabled people at a time.
-    pub(super) fn disabled_at(&self, now_ms: u64) -> String {
+    pub(crate) fn disabled_at(&self, now_ms: u64) -> String {
         // Active Directory counts in units of 100 ns since 1601.
         let file_time = (now_ms + 11_644_473_600_000) * 10_000;
         format!("(&{}{})", self.person_filter, self.disabled_filter.replace("{now}", &file_time.to_string()))
