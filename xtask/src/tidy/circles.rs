@@ -12,19 +12,6 @@ use std::path::{Path, PathBuf};
 use self::imports::Imports;
 use super::Finding;
 
-/// The circles of folders that remain to be opened, each with one of its modules and its size. This list may only shrink.
-const KNOWN: [(&str, usize); 9] = [
-    ("crates/core/domain/src/read.rs", 2),
-    ("crates/core/engine/src/admin.rs", 2),
-    ("crates/core/engine/src/budget.rs", 3),
-    ("crates/core/engine/src/graph.rs", 3),
-    ("crates/core/http/src/app.rs", 5),
-    ("crates/core/store/src/index/entered_rooms.rs", 16),
-    ("crates/identity/directory/src/assignments.rs", 5),
-    ("crates/identity/signin/src/policy.rs", 3),
-    ("crates/core/cluster/src/bootstrap.rs", 2),
-];
-
 /// A module, by its path below the crate root.
 type ModulePath = Vec<String>;
 
@@ -52,13 +39,7 @@ pub(super) fn check(sources: &[(PathBuf, String)]) -> Vec<Finding> {
             Err(error) => findings.push(Finding::in_file(file, format!("cannot be parsed: {error}"))),
         }
     }
-    let is_known = |circle: &Vec<PathBuf>| {
-        KNOWN
-            .iter()
-            .any(|(first, size)| circle.len() <= *size && circle.iter().any(|file| file == Path::new(first)))
-    };
-    let of_folders =
-        packages.values().flat_map(|package| package.circles(true)).filter(|circle| !is_known(circle));
+    let of_folders = packages.values().flat_map(|package| package.circles(true));
     let of_files = packages.values().flat_map(|package| package.circles(false));
     let circles: BTreeSet<_> = of_files.chain(of_folders).collect();
     for circle in circles {
