@@ -23,8 +23,8 @@ const POLICY: &str = "deny.toml";
 const WORKSPACES: [&str; 2] = ["Cargo.toml", "desktop/Cargo.toml"];
 
 /// Parts of the policy that only concern the server would cause these warnings for the desktop program.
-const UNUSED_POLICY: [&str; 3] =
-    ["advisory-not-detected", "license-exception-not-encountered", "unused-wrapper"];
+const UNUSED_POLICY: [&str; 4] =
+    ["advisory-not-detected", "license-exception-not-encountered", "unmatched-skip", "unused-wrapper"];
 
 /// The folder below `db-path` in which cargo-deny expects the database of `RustSec`. The name contains a hash of its address.
 const DATABASE_FOLDER: &str = "advisory-db-3157b0e258782691";
@@ -35,7 +35,8 @@ const NPM_PROJECTS: [&str; 2] = ["web", "tests/clients/js-sdk"];
 /// The timeout of one check.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(900);
 
-/// Returns false if a crate is banned, comes from an unknown source, or has a licence that is not allowed.
+/// Returns false if a crate is banned, has a new duplicate version, comes from an unknown source, or has a licence that is
+/// not allowed.
 pub(crate) fn check_licences(checkout: &Checkout) -> bool {
     cargo_deny(checkout, &checkout.root().join(POLICY), &["licenses", "bans", "sources"])
 }
@@ -104,6 +105,8 @@ fn cargo_deny(checkout: &Checkout, policy: &Path, arguments: &[&str]) -> bool {
         let mut command = checkout.command("xtask/tool");
         command.args(["cargo-deny", "--locked", "--workspace", "--manifest-path", manifest]);
         command.args(["check", "--config"]).arg(policy).args(arguments);
+        // A crate can have several versions in one workspace and a single one in the other.
+        command.arg("--allow=unnecessary-skip");
         if manifest.starts_with("desktop") {
             command.args(UNUSED_POLICY.map(|warning| format!("--allow={warning}")));
         }
