@@ -39,10 +39,12 @@ struct Tool {
     name: &'static str,
     usage: &'static str,
     needs_nats: bool,
+    /// The profile of the server, unless `--debug` is given.
+    profile: &'static str,
 }
 
 pub(crate) fn cluster(checkout: &Checkout, args: &[String]) -> Result<bool> {
-    Tool { name: "cluster", usage: CLUSTER_USAGE, needs_nats: true }.run(checkout, args)
+    Tool { name: "cluster", usage: CLUSTER_USAGE, needs_nats: true, profile: "release" }.run(checkout, args)
 }
 
 pub(crate) fn drill(checkout: &Checkout, args: &[String]) -> Result<bool> {
@@ -50,11 +52,12 @@ pub(crate) fn drill(checkout: &Checkout, args: &[String]) -> Result<bool> {
         print!("{DRILL_USAGE}");
         return Ok(false);
     }
-    Tool { name: "drill", usage: DRILL_USAGE, needs_nats: true }.run(checkout, args)
+    Tool { name: "drill", usage: DRILL_USAGE, needs_nats: true, profile: "release" }.run(checkout, args)
 }
 
 pub(crate) fn hostile_load(checkout: &Checkout, args: &[String]) -> Result<bool> {
-    Tool { name: "hostile-load", usage: HOSTILE_LOAD_USAGE, needs_nats: false }.run(checkout, args)
+    Tool { name: "hostile-load", usage: HOSTILE_LOAD_USAGE, needs_nats: false, profile: "profiling" }
+        .run(checkout, args)
 }
 
 impl Tool {
@@ -69,7 +72,8 @@ impl Tool {
             _ => {
                 let fetch = || alphorn_nats_server::obtain(&mut |line| eprintln!("{line}"));
                 let nats = self.needs_nats.then(fetch).transpose()?;
-                Some((nats, server(checkout, args.iter().any(|arg| arg == "--debug"))?))
+                let profile = if args.iter().any(|arg| arg == "--debug") { "dev" } else { self.profile };
+                Some((nats, server(checkout, profile)?))
             }
         };
         build(checkout, &["--package", "alphorn-tests", "--bin", self.name])?;
@@ -87,11 +91,11 @@ impl Tool {
 }
 
 /// Returns the executable of the server: the one in `ALPHORN_BIN`, or a new build.
-fn server(checkout: &Checkout, debug: bool) -> Result<PathBuf> {
+fn server(checkout: &Checkout, profile: &str) -> Result<PathBuf> {
     if let Some(given) = std::env::var_os("ALPHORN_BIN").filter(|given| !given.is_empty()) {
         return Ok(given.into());
     }
-    let (folder, profile) = if debug { ("debug", "dev") } else { ("release", "release") };
+    let folder = if profile == "dev" { "debug" } else { profile };
     build(checkout, &["--package", "alphorn", "--bin", "alphorn", "--profile", profile])?;
     Ok(checkout.target_folder()?.join(folder).join("alphorn"))
 }
