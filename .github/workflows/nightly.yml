@@ -29,8 +29,11 @@ jobs:
       - uses: ./.github/actions/prepare
         with:
           job: suites
-      # Debian 12 lacks the programs of a few suites. The summary lists them as skipped, where CI=true would fail them.
-      - run: CI=false ./test --suites ${{ matrix.share }}/${{ strategy.job-total }}
+      # Debian 12 lacks the programs of three suites, and the call drill needs six cores. Each of them leaves a warning on the page
+      # of the run. Any other suite fails if it is skipped or not measurable.
+      - run: >-
+          CI=true ./test --suites ${{ matrix.share }}/${{ strategy.job-total }}
+          --may-skip push --may-skip deployment --may-skip kubernetes --may-skip web-call-drill
 
   windows:
     uses: ./.github/workflows/windows.yml

@@ -1,12 +1,13 @@
 // `npm run e2e:call-drill [-- FAULTS]`: an encrypted call on three nodes, of which one after the other fails. Nobody
 // presses anything. Each microphone plays its own pitch, and each page measures for how long it misses each of the others.
-// PEOPLE (6) and CAMERAS (2) set the size of the call. SLACK (1) multiplies the time limits, for slow machines.
-// Six browsers overload two cores. With MEASURED=2, only the first two people are measured, and the browsers of the others
-// get the processor time that is left.
+// PEOPLE (6) and CAMERAS (2) set the size of the call. With MEASURED=2, only the first two people are measured, and the
+// browsers of the others get the processor time that is left.
+// The time limits need a core for each person. A smaller machine checks only that a smaller call recovers, prints its
+// times, and reports that the limits are not measurable.
 // With ALPHORN_ELEMENT_CALL (the folder that `npm run e2e:calls` downloads), the first person uses Element Call.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { loadavg } from "node:os";
+import { availableParallelism, loadavg } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Cluster } from "./cluster.mjs";
 import { prepareElementCall } from "./elementCall.mjs";
@@ -14,12 +15,17 @@ import { Browser, signIn, until } from "./harness.mjs";
 import { LoadBalancer } from "./loadBalancer.mjs";
 import { connectionStatistics, longestSilences, recordPitches, seenColours, withMedia } from "./media.mjs";
 
-const PITCHES = [440, 700, 1000, 1230, 1560, 1870].slice(0, Number(process.env.PEOPLE ?? 6));
-const MEASURED = Number(process.env.MEASURED ?? PITCHES.length);
-const CAMERAS = Number(process.env.CAMERAS ?? 2);
+const CORES = availableParallelism();
+const PEOPLE = Number(process.env.PEOPLE ?? 6);
+const IS_MEASURABLE = CORES >= PEOPLE;
+const SIZE = IS_MEASURABLE ? { people: PEOPLE, measured: PEOPLE, cameras: 2 } : { people: 3, measured: 2, cameras: 1 };
+const PITCHES = [440, 700, 1000, 1230, 1560, 1870].slice(0, Number(process.env.PEOPLE ?? SIZE.people));
+const MEASURED = Number(process.env.MEASURED ?? SIZE.measured);
+const CAMERAS = Number(process.env.CAMERAS ?? SIZE.cameras);
 const balancer = process.env.ALPHORN_ELEMENT_CALL ? await LoadBalancer.start() : null;
 /** Element Call may need twice as long. */
-const SLACK = Number(process.env.SLACK ?? 1) * (balancer ? 2 : 1);
+const LIMIT_FACTOR = balancer ? 2 : 1;
+const KILLED_TAB_MAX_MS = 18_000;
 const COLOURS = ["red", "green", "blue"];
 /** Long enough for all nodes and clients to notice a fault. */
 const OBSERVED_MS = 6_000;
@@ -118,7 +124,15 @@ async function measure(people, affected, since) {
     return longest;
 }
 
-/** Injects a fault into the node of the first person, and repairs it. Returns whether the silence was short enough. */
+/** Compares a time with its limit, and returns the result in words. A time that is too long fails the drill. */
+function judge(timeMs, limitMs) {
+    if (!IS_MEASURABLE) return `not judged (limit ${limitMs * LIMIT_FACTOR} ms)`;
+    if (timeMs <= limitMs * LIMIT_FACTOR) return "ok";
+    process.exitCode = 1;
+    return "TOO LONG";
+}
+
+/** Injects a fault into the node of the first person, repairs it, and judges the silence. */
 async function drill(cluster, people, name) {
     const { node } = people[0];
     const affected = people.filter((person) => person.node === node);
@@ -131,12 +145,11 @@ async function drill(cluster, people, name) {
     await sleep(OBSERVED_MS);
     await checkMedia(people);
     const { moved, others } = await measure(people, affected, since);
-    const passed = Math.max(moved, others) <= FAULTS[name].silenceMaxMs * SLACK;
+    const result = judge(Math.max(moved, others), FAULTS[name].silenceMaxMs);
     console.log(
         `${name}: ${affected.length} of ${people.length} people on the node, silence ${moved} ms,`,
-        `between the others ${others} ms, load ${loadavg()[0].toFixed(1)} ... ${passed ? "ok" : "TOO LONG"}`,
+        `between the others ${others} ms, load ${loadavg()[0].toFixed(1)} ... ${result}`,
     );
-    return passed;
 }
 
 /** A membership that ends even for a moment would end a call between two people. */
@@ -163,8 +176,9 @@ async function killTab(people) {
     const session = await page.context().newCDPSession(page);
     const since = Date.now();
     session.send("Page.crash").catch(() => undefined);
-    await tile.waitFor({ state: "detached", timeout: 18_000 * SLACK });
-    console.log(`killed tab: gone after ${Date.now() - since} ms`);
+    await tile.waitFor({ state: "detached" });
+    const goneMs = Date.now() - since;
+    console.log(`killed tab: gone after ${goneMs} ms ... ${judge(goneMs, KILLED_TAB_MAX_MS)}`);
 }
 
 /** Shows whether a missing stream was not sent, did not arrive, or was not decoded. */
@@ -186,10 +200,12 @@ try {
     const people = await startCall(cluster, browser, background);
     await lowerPriority(background);
     await checkMedia(people);
-    for (const name of names) if (!(await drill(cluster, people, name))) process.exitCode = 1;
+    for (const name of names) await drill(cluster, people, name);
     await checkNobodyLeft(cluster, people[0]);
     assert.deepEqual([...browser.faults, ...background.faults], []);
     await killTab(people);
+    if (!IS_MEASURABLE)
+        console.log(`NOT MEASURABLE the limits for ${PEOPLE} people need ${PEOPLE} cores, found ${CORES}`);
 } catch (error) {
     await printStreams(browser).catch(() => undefined);
     throw error;

@@ -1,44 +1,47 @@
-//! `cargo xtask ci`: runs a tier of tests and checks, and prints their results and durations.
+//! `cargo xtask ci`: selects steps from the catalogue, runs them, and prints their results and durations.
 
 mod changes;
+mod durations;
+mod needs;
 mod output;
-mod steps;
-mod suites;
+mod passes;
+mod runner;
+mod schedule;
 
-use std::fmt;
+use std::env;
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, bail};
+use anyhow::{Context, Result, bail};
 
+use crate::catalogue::{Catalogue, Step, Tier};
 use crate::checkout::Checkout;
-use crate::ci::output::Findings;
-use crate::ci::steps::{Step, Work};
-use crate::ci::suites::{Progress, Share};
-use crate::dependencies;
-use crate::nats;
-use crate::processes::{Exit, run_watched};
-use crate::tidy;
+use crate::ci::changes::Graph;
+use crate::ci::passes::Passes;
+use crate::ci::runner::{Outcome, Runner, Verdict};
+use crate::ci::schedule::Job;
 
 const USAGE: &str = "\
-usage: ./test [--full | --changed | --all | --suites I/N] [--quick] [--only STEP] [--list]
+usage: ./test [--full | --changed | --all | --suites I/N] [--quick] [--only STEP] [--may-skip STEP] [--list]
+       ./test --replay A..B
 
-Runs the unit tests, the capabilities and the main browser journeys.
+Runs the unit tests, the capabilities and the main browser journeys. tests/catalogue.toml lists all tests.
 
-  --full        also run the linters, fuzzing, the drills and more browser tests, as CI does
-  --changed     run those steps of --full that the changes since the upstream branch can affect
-  --all         also run the suites with other programs, for several hours. Steps that have passed with the
-                same files are not repeated, and suites whose programs are missing are skipped
-  --suites I/N  run share I of N of the suites that --all adds, so that N machines can divide them
-  --quick       skip the steps that build and run a whole server
-  --only STEP   run only this step, of any tier; can be repeated
-  --list        print the steps and what they run
+  --full           also run the linters, fuzzing, the drills and more browser tests, as CI does
+  --changed        run the tests that the changes since the upstream branch can affect
+  --all            also run the suites with other programs, for several hours. A step that has passed is not
+                   repeated until something that it depends on changes. Suites whose programs are missing are skipped
+  --suites I/N     run share I of N of the suites that --all adds, so that N machines can divide them
+  --quick          skip the steps that build and run a whole server
+  --only STEP      run only this step, of any tier; can be repeated
+  --may-skip STEP  with CI=true, accept that this step is skipped or not measurable; can be repeated
+  --list           print the steps and what they run
+  --replay A..B    print what --changed selects for each of these commits
 ";
 
-/// Most tests wait for a server most of the time.
-const TESTS_PER_CORE: usize = 2;
+const PROGRAMS: &str = "programs";
 
-/// How long to wait for the rest of the output of a step that has ended.
-const OUTPUT_TIMEOUT: Duration = Duration::from_secs(2);
+/// The steps that provide what a test of the whole server needs.
+const PREPARATION: [&str; 3] = ["nats", "client", PROGRAMS];
 
 #[derive(Debug, Default, PartialEq, Eq)]
 enum Scope {
@@ -47,7 +50,22 @@ enum Scope {
     Usual,
     Full,
     All,
-    Suites(Share),
+    /// The suites of one of several machines. `number` is from 1 to `count`.
+    Suites {
+        number: usize,
+        count: usize,
+    },
+}
+
+impl Scope {
+    fn parse_share(text: &str) -> Result<Self> {
+        match text.split_once('/').map(|(number, count)| (number.parse(), count.parse())) {
+            Some((Ok(number), Ok(count))) if (1..=count).contains(&number) => {
+                Ok(Self::Suites { number, count })
+            }
+            _ => bail!("expected a share such as 2/8 after --suites, found `{text}`"),
+        }
+    }
 }
 
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -56,6 +74,8 @@ struct Options {
     quick: bool,
     list: bool,
     only: Vec<String>,
+    may_skip: Vec<String>,
+    replay: Option<String>,
 }
 
 impl Options {
@@ -64,19 +84,17 @@ impl Options {
         let mut options = Options::default();
         let mut args = args.iter();
         while let Some(arg) = args.next() {
+            let mut value = |what| args.next().cloned().with_context(|| format!("{arg} needs {what}"));
             match arg.as_str() {
                 "--changed" => options.scope = Scope::Changed,
                 "--full" => options.scope = Scope::Full,
                 "--all" => options.scope = Scope::All,
-                "--suites" => {
-                    options.scope = Scope::Suites(Share::parse(args.next().map_or("", String::as_str))?);
-                }
+                "--suites" => options.scope = Scope::parse_share(&value("a share such as 2/8")?)?,
                 "--quick" => options.quick = true,
                 "--list" => options.list = true,
-                "--only" => match args.next() {
-                    Some(step) => options.only.push(step.clone()),
-                    None => bail!("--only needs the name of a step"),
-                },
+                "--only" => options.only.push(value("the name of a step")?),
+                "--may-skip" => options.may_skip.push(value("the name of a step")?),
+                "--replay" => options.replay = Some(value("a range of commits")?),
                 "--help" | "-h" => return Ok(None),
                 other => bail!("unknown option `{other}`\n\n{USAGE}"),
             }
@@ -84,44 +102,49 @@ impl Options {
         Ok(Some(options))
     }
 
-    fn select(&self, steps: Vec<Step>) -> Result<Vec<Step>> {
-        if let Some(unknown) = self.only.iter().find(|name| steps.iter().all(|step| step.name != **name)) {
+    fn select<'a>(&self, checkout: &Checkout, catalogue: &'a Catalogue) -> Result<Vec<Job<'a>>> {
+        let is_known = |name: &String| catalogue.steps.iter().any(|step| step.name == *name);
+        if let Some(unknown) = self.only.iter().chain(&self.may_skip).find(|name| !is_known(name)) {
             bail!("unknown step `{unknown}`: `./test --all --list` shows the steps");
         }
-        let wanted = |step: &Step| {
-            if self.only.is_empty() {
-                !(self.quick && step.slow)
-            } else {
-                self.only.iter().any(|name| name == step.name)
-            }
+
+        let whole = |wanted: fn(&Step) -> bool| {
+            catalogue.steps.iter().filter(move |step| wanted(step)).map(Job::whole)
         };
-        Ok(steps.into_iter().filter(wanted).collect())
-    }
-}
+        let mut jobs = match self.scope {
+            Scope::Changed => {
+                let (files, earlier) = changes::since_upstream(checkout)?;
+                let graph = Graph::read(checkout, catalogue)?;
+                let changes: Vec<_> = files.iter().map(|file| graph.change(file)).collect();
+                prepared(catalogue, graph.select(&changes, earlier.as_ref()))
+            }
+            _ if !self.only.is_empty() => whole(|_| true).collect(),
+            Scope::Suites { number, count } => {
+                prepared(catalogue, whole(Step::is_suite).skip(number - 1).step_by(count).collect())
+            }
+            Scope::Usual => whole(|step| step.tiers.contains(&Tier::Usual)).collect(),
+            Scope::Full => whole(|step| step.tiers.contains(&Tier::Full)).collect(),
+            Scope::All => whole(|step| step.tiers.contains(&Tier::Full) || step.is_suite()).collect(),
+        };
 
-struct Outcome {
-    step: &'static str,
-    duration: Duration,
-    verdict: Verdict,
-    findings: Findings,
-}
-
-enum Verdict {
-    Passed,
-    PassedEarlier,
-    Skipped(String),
-    Failed(String),
-}
-
-impl fmt::Display for Verdict {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Passed => f.write_str("passed"),
-            Self::PassedEarlier => f.write_str("passed in an earlier run"),
-            Self::Skipped(missing) => write!(f, "skipped, needs {missing}"),
-            Self::Failed(cause) => f.write_str(cause),
+        if !self.only.is_empty() {
+            jobs.retain(|job| self.only.contains(&job.step.name));
+        } else if self.quick {
+            jobs.retain(|job| job.step.quick);
         }
+        Ok(jobs)
     }
+}
+
+/// Adds the preparation, if one of the jobs runs the server.
+fn prepared<'a>(catalogue: &'a Catalogue, mut jobs: Vec<Job<'a>>) -> Vec<Job<'a>> {
+    if jobs.iter().any(|job| !job.step.quick && job.step.uses_server()) {
+        let is_preparation = |step: &Step| PREPARATION.contains(&step.name.as_str());
+        jobs.retain(|job| !is_preparation(job.step));
+        jobs.extend(catalogue.steps.iter().filter(|step| is_preparation(step)).map(Job::whole));
+        jobs.sort_by_key(|job| catalogue.steps.iter().position(|step| step.name == job.step.name));
+    }
+    jobs
 }
 
 pub(crate) fn run(checkout: &Checkout, args: &[String]) -> Result<bool> {
@@ -129,148 +152,65 @@ pub(crate) fn run(checkout: &Checkout, args: &[String]) -> Result<bool> {
         print!("{USAGE}");
         return Ok(true);
     };
-    let steps = options.select(match options.scope {
-        Scope::Changed => changes::select(steps::full(), &changes::changed_files(checkout)?),
-        _ if !options.only.is_empty() => steps::every().into_iter().chain(suites::all()).collect(),
-        Scope::Suites(share) => share.steps(),
-        Scope::Usual => steps::usual(),
-        Scope::Full => steps::full(),
-        Scope::All => steps::full().into_iter().chain(suites::all()).collect(),
-    })?;
-    if options.list {
-        for step in &steps {
-            println!("{:20} {}", step.name, step.describe());
-        }
+    let catalogue = Catalogue::read(checkout)?;
+    if let Some(range) = &options.replay {
+        changes::replay(checkout, &Graph::read(checkout, &catalogue)?, range)?;
         return Ok(true);
     }
-    let progress = (options.scope == Scope::All).then(|| Progress::open(checkout)).transpose()?;
+
+    let jobs = options.select(checkout, &catalogue)?;
+    if options.list {
+        jobs.iter().for_each(|job| println!("{:20} {}", job.step.name, job.command()));
+        return Ok(true);
+    }
+
+    let target = checkout.target_folder()?;
+    let passes = match options.scope {
+        Scope::All => {
+            Passes::open(checkout, &Graph::read(checkout, &catalogue)?, &jobs, &target.join("passed"))?
+        }
+        _ => Passes::default(),
+    };
+    let runner = Runner {
+        checkout,
+        target,
+        passes,
+        builds_programs: jobs.iter().any(|job| job.step.name == PROGRAMS),
+        is_ci: env::var_os("CI").is_some_and(|value| value == "true"),
+        may_skip: &options.may_skip,
+    };
 
     let started = Instant::now();
-    let outcomes = run_all(&steps, |step| judge(checkout, step, progress.as_ref()))?;
+    let outcomes = schedule::run_all(&jobs, |job| runner.judge(job))?;
     print_summary(&outcomes, started.elapsed());
     Ok(!outcomes.iter().any(|outcome| matches!(outcome.verdict, Verdict::Failed(_))))
 }
 
-/// Starts the steps in their order. The results of those in the background come last.
-fn run_all<T: Send>(steps: &[Step], run: impl Fn(&Step) -> Result<T> + Sync) -> Result<Vec<T>> {
-    std::thread::scope(|scope| {
-        let mut results = Vec::new();
-        let mut background = Vec::new();
-        for step in steps {
-            match step.work {
-                Work::BackgroundCargo(_) => background.push(scope.spawn(|| run(step))),
-                _ => results.push(run(step)?),
-            }
-        }
-
-        for thread in background {
-            results.push(thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?);
-        }
-        Ok(results)
-    })
-}
-
-/// Runs a step unless it has passed earlier or lacks a program.
-fn judge(checkout: &Checkout, step: &Step, progress: Option<&Progress>) -> Result<Outcome> {
-    let is_ci = std::env::var_os("CI").is_some_and(|value| value == "true");
-    println!("\n=== {}: {}", step.name, step.describe());
-    let started = Instant::now();
-    let mut findings = Findings::default();
-    let missing = suites::missing(checkout, step);
-    let verdict = if progress.is_some_and(|progress| progress.has_passed(step)) {
-        Verdict::PassedEarlier
-    } else if missing.is_empty() {
-        let failure = run_step(checkout, step, &mut findings);
-        failure.unwrap_or_else(|error| Some(format!("{error:#}"))).map_or(Verdict::Passed, Verdict::Failed)
-    } else if is_ci {
-        Verdict::Failed(format!("needs {}, and CI skips nothing", missing.join(", ")))
-    } else {
-        Verdict::Skipped(missing.join(", "))
-    };
-    if let (Some(progress), Verdict::Passed) = (progress, &verdict)
-        && findings.skipped.is_empty()
-    {
-        progress.record(step)?;
-    }
-    let duration = started.elapsed();
-    println!("=== {}: {verdict} after {:.1} s", step.name, duration.as_secs_f64());
-    Ok(Outcome { step: step.name, duration, verdict, findings })
-}
-
-/// Runs a step, and returns why it failed. Later steps run even if it fails.
-fn run_step(checkout: &Checkout, step: &Step, findings: &mut Findings) -> Result<Option<String>> {
-    let mut command = match &step.work {
-        Work::Tidy => return Ok((!tidy::run(checkout)?).then(|| "there are findings".to_owned())),
-        Work::Licences => {
-            return Ok((!dependencies::check_licences(checkout)).then(|| "cargo-deny failed".to_owned()));
-        }
-        Work::Nats => return Ok((!nats::run(&[])?).then(|| "there is no NATS server".to_owned())),
-        Work::Cargo(args) => {
-            let mut command = checkout.cargo();
-            command.args(*args).args(step.filters.first().map(|_| "--")).args(&step.filters);
-            if std::env::var_os("RUST_TEST_THREADS").is_none() {
-                let cores = std::thread::available_parallelism().map_or(1, usize::from);
-                command.env("RUST_TEST_THREADS", (cores * TESTS_PER_CORE).min(16).to_string());
-            }
-            command
-        }
-        Work::BackgroundCargo(args) => {
-            let mut command = checkout.command_for_builds("nice");
-            command.args(["-n", "19"]).arg(checkout.cargo().get_program()).args(*args);
-            command
-        }
-        Work::Shell(line) => {
-            let (mut command, target) = (checkout.command_for_builds("sh"), checkout.target_folder()?);
-            command
-                .args(["-c", line])
-                .env("ALPHORN_BIN", target.join("debug/alphorn"))
-                .env("ALPHORN_CLUSTER", target.join("debug/cluster"))
-                .env("CARGO_TARGET_DIR", target);
-            command
-        }
-        Work::Program(name, args) => {
-            let program = checkout.target_folder()?.join("debug").join(name);
-            let mut command = checkout.command(&program.to_string_lossy());
-            command.args(*args);
-            command
-        }
-        Work::Web(part) => {
-            let (mut command, target) = (checkout.command("web/ci.sh"), checkout.target_folder()?);
-            command.arg(part).env("CARGO_TARGET_DIR", target);
-            command
-        }
-    };
-    let (reader, writer) = std::io::pipe()?;
-    let lines = output::watch(reader, std::io::stdout());
-    let has_printed = || lines.try_iter().inspect(|line| findings.read(line)).count() > 0;
-    let exit = run_watched(command.stdout(writer), step.silence_max, has_printed)?;
-    drop(command);
-    // A process that a test has left behind may keep the pipe open.
-    std::iter::from_fn(|| lines.recv_timeout(OUTPUT_TIMEOUT).ok()).for_each(|line| findings.read(&line));
-    Ok(match exit {
-        Exit::Success => None,
-        Exit::Failure(status) => Some(format!("failed ({status})")),
-        Exit::TimedOut => Some(format!("hung for {} s", step.silence_max.as_secs())),
-    })
-}
-
 fn print_summary(outcomes: &[Outcome], total: Duration) {
-    for Outcome { step, verdict, findings, .. } in outcomes {
+    for Outcome { title, verdict, findings, .. } in outcomes {
         if matches!(verdict, Verdict::Failed(_)) && !findings.messages.is_empty() {
-            println!("\n=== messages of failed tests in {step}\n{}", findings.messages.join("\n"));
+            println!("\n=== messages of failed tests in {title}\n{}", findings.messages.join("\n"));
+        }
+        // GitHub shows this on the page of the run.
+        if verdict.is_open() && env::var_os("GITHUB_ACTIONS").is_some() {
+            println!("::warning::{title}: {verdict}");
         }
     }
+
     println!("\n=== summary");
-    for Outcome { step, duration, verdict, findings } in outcomes {
-        println!("{step:20} {:7.1} s  {verdict}", duration.as_secs_f64());
+    for Outcome { title, duration, verdict, findings } in outcomes {
+        println!("{title:20} {:7.1} s  {verdict}", duration.as_secs_f64());
         findings.skipped.iter().for_each(|test| println!("  skipped {test}"));
         findings.unfinished.iter().for_each(|test| println!("  never ended: {test}"));
     }
-    let failed = outcomes.iter().filter(|outcome| matches!(outcome.verdict, Verdict::Failed(_))).count();
-    let skipped = outcomes.iter().filter(|outcome| matches!(outcome.verdict, Verdict::Skipped(_))).count();
+
+    let count = |is: fn(&Verdict) -> bool| outcomes.iter().filter(|outcome| is(&outcome.verdict)).count();
     println!(
-        "ci: {} steps, {failed} failed, {skipped} skipped, {:.1} s",
+        "ci: {} steps, {} failed, {} skipped, {} not measurable here, {:.1} s",
         outcomes.len(),
+        count(|verdict| matches!(verdict, Verdict::Failed(_))),
+        count(|verdict| matches!(verdict, Verdict::Skipped(_))),
+        count(|verdict| matches!(verdict, Verdict::NotMeasurable(_))),
         total.as_secs_f64()
     );
 }
@@ -279,45 +219,44 @@ fn print_summary(outcomes: &[Outcome], total: Duration) {
 mod tests {
     use super::*;
 
-    fn options(args: &[&str]) -> Result<Option<Options>> {
-        Options::parse(&args.iter().map(|arg| (*arg).to_owned()).collect::<Vec<_>>())
+    /// Returns the names of the steps that these options select.
+    fn select(args: &str) -> Result<Vec<String>> {
+        let checkout = Checkout::find()?;
+        let args: Vec<_> = args.split_whitespace().map(str::to_owned).collect();
+        let options = Options::parse(&args)?.context("help")?;
+        let catalogue = Catalogue::read(&checkout)?;
+        Ok(options.select(&checkout, &catalogue)?.iter().map(|job| job.step.name.clone()).collect())
     }
 
     #[test]
-    fn unknown_options_and_steps_are_refused() {
-        assert!(options(&["--fast"]).is_err());
-        assert!(options(&["--only"]).is_err());
-        assert!(options(&["--only", "nonsense"]).unwrap().unwrap().select(steps::full()).is_err());
-        assert_eq!(options(&["--help"]).unwrap(), None);
+    fn unknown_options_steps_and_shares_are_refused() {
+        for args in ["--fast", "--only", "--only nonsense", "--may-skip nonsense", "--suites"] {
+            assert!(select(args).is_err(), "{args}");
+        }
+        for share in ["3", "0/3", "4/3", "1/0"] {
+            assert!(select(&format!("--suites {share}")).is_err(), "{share}");
+        }
+        assert_eq!(Options::parse(&["--help".to_owned()]).unwrap(), None);
     }
 
     #[test]
     fn quick_skips_slow_steps_and_only_selects_steps() {
-        let quick = options(&["--quick"]).unwrap().unwrap().select(steps::full()).unwrap();
-        assert!(quick.iter().all(|step| !step.slow));
-        assert!(quick.iter().any(|step| step.name == "unit"));
-        let only = options(&["--only", "tidy"]).unwrap().unwrap().select(steps::full()).unwrap();
-        assert_eq!(only.iter().map(|step| step.name).collect::<Vec<_>>(), ["tidy"]);
+        assert_eq!(select("--quick").unwrap(), ["nats", "client", "packages", "web-unit", "unit"]);
+        assert_eq!(select("--only sdks --only tidy").unwrap(), ["tidy", "sdks"]);
     }
 
     #[test]
-    fn a_step_in_the_background_is_awaited_and_reported() {
-        let steps = options(&["--only", "clippy", "--only", "outage"])
-            .unwrap()
-            .unwrap()
-            .select(steps::full())
-            .unwrap();
-        assert_eq!(steps[0].name, "clippy");
-        assert_eq!(run_all(&steps, |step| Ok(step.name)).unwrap(), ["outage", "clippy"]);
-    }
+    fn the_shares_contain_each_suite_once_after_the_preparation() {
+        let mut steps = select("--full").unwrap();
+        for number in 1..=3 {
+            let share = select(&format!("--suites {number}/3")).unwrap();
+            assert_eq!(share[..PREPARATION.len()], PREPARATION);
+            steps.extend_from_slice(&share[PREPARATION.len()..]);
+        }
 
-    #[test]
-    fn step_names_are_unique() {
-        let mut names: Vec<_> =
-            steps::every().into_iter().chain(suites::all()).map(|step| step.name).collect();
-        names.sort_unstable();
-        let count = names.len();
-        names.dedup();
-        assert_eq!(names.len(), count);
+        let mut all = select("--all").unwrap();
+        all.sort();
+        steps.sort();
+        assert_eq!(steps, all);
     }
 }

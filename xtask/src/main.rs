@@ -1,5 +1,6 @@
 //! The project's development tasks. `cargo xtask help` lists them.
 
+mod catalogue;
 mod checkout;
 mod ci;
 mod cluster;
@@ -31,7 +32,7 @@ usage: cargo xtask TASK
   package           create and test a Debian package, a container image and an archive (see `cargo xtask package --help`)
   release           create all packages of a release, with signed checksums (see `cargo xtask release --help`)
   ci [OPTIONS]      run the tests, like ./test (see `cargo xtask ci --help`)
-  tidy              check what the compiler cannot: layers, import circles, names, documentation
+  tidy              check what the compiler cannot: layers, import circles, names, documentation, the catalogue
   licences          check the licences and sources of crates against deny.toml
   advisories        look for known vulnerabilities in dependencies (needs internet access)
 ";

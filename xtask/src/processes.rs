@@ -46,7 +46,7 @@ pub(crate) fn run_watched(
         }
         if inspected.elapsed() >= limit / 100 {
             inspected = Instant::now();
-            if has_progressed() || tree_of(child.id())?.into_iter().any(is_compiler) {
+            if has_progressed() || is_compiling(child.id())? {
                 active = inspected;
             } else if active.elapsed() >= limit {
                 kill_tree(&mut child)?;
@@ -55,6 +55,11 @@ pub(crate) fn run_watched(
         }
         thread::sleep(Duration::from_millis(100));
     }
+}
+
+/// Returns true if a compiler is among the descendants of a process.
+pub(crate) fn is_compiling(process: u32) -> Result<bool> {
+    Ok(tree_of(process)?.into_iter().any(is_compiler))
 }
 
 fn is_compiler(process: u32) -> bool {

@@ -1,5 +1,6 @@
 //! `cargo xtask tidy`: checks rules of the project that the compiler does not know. Each rule has a module.
 
+mod catalogue;
 mod circles;
 mod commits;
 mod documents;
@@ -13,6 +14,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 
+use crate::catalogue::{Catalogue, packages};
 use crate::checkout::Checkout;
 
 /// A violation of a rule in a file.
@@ -65,6 +67,9 @@ fn check_files(checkout: &Checkout, files: &[PathBuf]) -> Result<Vec<Finding>> {
 
     let mut findings = names::check(files);
     findings.extend(documents::check(&texts, files));
+
+    let names: Vec<_> = files.iter().filter_map(|file| file.to_str()).collect();
+    findings.extend(catalogue::check(&Catalogue::read(checkout)?, &packages(checkout)?, &names, &texts));
 
     let mut manifests = Vec::new();
     let mut rust_sources = Vec::new();

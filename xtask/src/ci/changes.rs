@@ -1,143 +1,220 @@
-//! `--changed`: which steps and tests a set of changed files can affect.
+//! Which tests a changed file can affect.
+//!
+//! A file belongs to a test, to a subject of the catalogue, or to a package. It affects
+//!
+//! - its own test,
+//! - the tests that name its subject, its path, its package, or a package that depends on that one,
+//! - the tests whose code names it, as an import or as a path.
+//!
+//! `--changed` runs these. `--all` forgets a pass for the same files, and for all sources of the server.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
 
-use super::steps::Step;
+use super::schedule::Job;
+use crate::catalogue::{self, Catalogue, Package, Step, Tier, Words, covers, is_path};
 use crate::checkout::Checkout;
 
-/// The capabilities that use the packages of a folder. A change anywhere else in `crates` can affect all of them.
-const CAPABILITIES: &[(&str, &str)] = &[
-    (
-        "crates/alerts/",
-        "alert_people be_on_call handle_incidents federation::alerts ring_phones hold_meetings give_evidence",
-    ),
-    ("crates/calls/", "take_part_in_calls call_through_firewalls hold_meetings"),
-    (
-        "crates/compliance/",
-        "approve_requests archive_rooms give_evidence handle_personal_data keep_records open_cases",
-    ),
-    ("crates/federation/", "federation"),
-    ("crates/identity/", "follow_directories sign_in sign_in_with_a_browser use_addresses"),
-    ("crates/integrations/", "be_on_call connect_bridges use_hooks"),
-    ("crates/notifications/", "alert_people invite_by_mail receive_push_notifications ring_phones"),
-];
+/// The subject on which all tests depend, and that of unknown files.
+const EVERYTHING: &str = "everything";
 
-/// The guard of released interfaces and data, which runs after every change of a feature.
-const GUARD: &str = "upgrade_server::released_";
+/// The package that depends on all parts of the server.
+const SERVER: &str = "alphorn";
 
-const MANUAL: &str = "follow_the_manual::";
+/// Nearly all browser tests import the files of this subject, so they select the group of CI instead of each importer.
+const BROWSER_HARNESS: &str = "browsers";
 
-/// The pages that other tests than those of the manual compare with the program, or follow.
-const TESTED_PAGES: [&str; 7] = [
-    "docs/install/own-nats.md",
-    "docs/operate/backup-keys.md",
-    "docs/operate/restore.md",
-    "docs/operate/runbooks/",
-    "docs/records/set-up-supervision.md",
-    "docs/reference/configuration.md",
-    "docs/reference/register.md",
-];
+/// What depends on what.
+pub(super) struct Graph<'a> {
+    catalogue: &'a Catalogue,
+    packages: Vec<Package>,
+    /// What the code of each test path names: files by their last part, and Rust modules by their path.
+    mentions: BTreeMap<&'a str, BTreeSet<String>>,
+}
 
-const FOR_CONTRIBUTORS: [&str; 2] = ["docs/contributors/", "docs/decisions/"];
+/// A changed file.
+pub(super) struct Change<'a> {
+    file: &'a str,
+    /// Its own subject, and the packages that depend on that.
+    subjects: BTreeSet<&'a str>,
+    /// How a test would name it.
+    mention: Option<String>,
+    /// It is text that no test reads.
+    is_prose: bool,
+}
 
-const ALWAYS: [&str; 3] = ["format", "tidy", "scripts"];
-const FOR_RUST: [&str; 5] = ["nats", "clippy", "unit", "programs", "capabilities"];
-const FOR_MANUAL: [&str; 2] = ["nats", "capabilities"];
-const FOR_WEB: [&str; 5] = ["nats", "web", "programs", "web-e2e", "catch-up"];
+impl Change<'_> {
+    pub(super) fn affects_everything(&self) -> bool {
+        self.subjects.contains(EVERYTHING)
+    }
 
-/// Returns the files that differ from the branch's upstream, or from the last commit if it has none.
-pub(super) fn changed_files(checkout: &Checkout) -> Result<Vec<String>> {
+    fn is_in(&self, path: &str) -> bool {
+        if self.is_prose { path == "*" } else { covers(path, self.file) }
+    }
+
+    fn is_among(&self, subjects: &Words) -> bool {
+        subjects
+            .iter()
+            .any(|word| if is_path(word) { self.is_in(word) } else { self.subjects.contains(word) })
+    }
+}
+
+impl<'a> Graph<'a> {
+    pub(super) fn read(checkout: &Checkout, catalogue: &'a Catalogue) -> Result<Self> {
+        let mut mentions = BTreeMap::<_, BTreeSet<_>>::new();
+        let paths: BTreeSet<_> = catalogue.test_paths().collect();
+        for file in checkout.files()? {
+            let name = file.to_string_lossy();
+            for path in paths.iter().filter(|path| covers(path, &name)) {
+                let text = checkout.text(&file)?.unwrap_or_default();
+                mentions.entry(*path).or_default().extend(mentions_in(&name, &text));
+            }
+        }
+        Ok(Self { catalogue, packages: catalogue::packages(checkout)?, mentions })
+    }
+
+    pub(super) fn change<'b>(&'b self, file: &'b str) -> Change<'b> {
+        let is_prose = file.ends_with(".md") && !file.starts_with("docs/");
+        let subjects = if is_prose { BTreeSet::new() } else { self.subjects_of(file) };
+        let mention = match module_of(file) {
+            _ if is_prose || subjects.contains(BROWSER_HARNESS) => None,
+            Some((program, module)) => Some(format!("{program}/{module}")),
+            None => file.rsplit('/').next().map(str::to_owned),
+        };
+        Change { file, subjects, mention, is_prose }
+    }
+
+    fn subjects_of(&self, file: &str) -> BTreeSet<&str> {
+        let subjects = self.catalogue.subjects.iter();
+        let of_subjects =
+            subjects.flat_map(|(name, paths)| paths.iter().map(move |path| (path, Some(&**name))));
+        let of_tests = self.catalogue.test_paths().map(|path| (path, None));
+        let fitting = of_subjects.chain(of_tests).filter(|(path, _)| covers(path, file));
+        if let Some((_, subject)) = fitting.max_by_key(|(path, _)| path.len()) {
+            return subject.into_iter().collect();
+        }
+
+        let around = self.packages.iter().filter(|package| file.starts_with(&package.folder));
+        match around.max_by_key(|package| package.folder.len()) {
+            Some(package) => self.with_dependants(&package.name),
+            None => BTreeSet::from([EVERYTHING]),
+        }
+    }
+
+    fn with_dependants<'b>(&'b self, package: &'b str) -> BTreeSet<&'b str> {
+        let mut found = BTreeSet::new();
+        let mut pending = vec![package];
+        while let Some(name) = pending.pop() {
+            if found.insert(name) {
+                let users =
+                    self.packages.iter().filter(|user| user.dependencies.iter().any(|used| used == name));
+                pending.extend(users.map(|user| user.name.as_str()));
+            }
+        }
+        found
+    }
+
+    fn affects_path(&self, change: &Change<'_>, path: &str) -> bool {
+        let mentions = self.mentions.get(path).zip(change.mention.as_ref());
+        change.is_in(path) || mentions.is_some_and(|(mentions, mention)| mentions.contains(mention))
+    }
+
+    /// Returns the part of a step that these changes affect by its subjects and files.
+    fn affected(&self, step: &'a Step, changes: &[Change<'_>]) -> Option<Job<'a>> {
+        let affects_all = |change: &Change<'_>| {
+            change.is_among(&step.subjects) || step.files.iter().any(|path| self.affects_path(change, path))
+        };
+        if changes.iter().any(affects_all) {
+            return Some(Job::whole(step));
+        }
+
+        let tests = step.tests.iter().filter(|test| {
+            changes
+                .iter()
+                .any(|change| change.is_among(&test.subjects) || self.affects_path(change, &test.path))
+        });
+        let tests: Vec<_> = tests.collect();
+        (!tests.is_empty()).then_some(Job { step, tests })
+    }
+
+    /// Returns true if a change makes an earlier pass of a step worthless.
+    pub(super) fn outdates(&self, change: &Change<'_>, step: &'a Step) -> bool {
+        let changes_server = change.affects_everything() || change.subjects.contains(SERVER);
+        (changes_server && step.uses_server()) || self.affected(step, std::slice::from_ref(change)).is_some()
+    }
+
+    /// Returns what `--changed` runs. `earlier` is the catalogue before the changes.
+    pub(super) fn select(&self, changes: &[Change<'_>], earlier: Option<&Catalogue>) -> Vec<Job<'a>> {
+        let is_everything = changes.iter().any(Change::affects_everything);
+        let select = |step: &'a Step| {
+            let is_same = |other: &Step| other.name == step.name && other.run == step.run;
+            let is_redefined = earlier.is_some_and(|earlier| !earlier.steps.iter().any(is_same));
+            let is_edited = step.files.iter().any(|path| changes.iter().any(|change| change.is_in(path)));
+
+            if step.is_suite() {
+                (is_redefined || is_edited).then(|| Job::whole(step))
+            } else if step.tiers.contains(&Tier::Full) && (is_redefined || is_everything) {
+                Some(Job::whole(step))
+            } else if step.tiers == [Tier::Usual] {
+                None
+            } else {
+                self.affected(step, changes)
+            }
+        };
+        self.catalogue.steps.iter().filter_map(select).collect()
+    }
+}
+
+/// Returns `("drills", "nats")` for `tests/drills/nats/client.rs`.
+fn module_of(file: &str) -> Option<(&str, &str)> {
+    let (program, path) = file.strip_prefix("tests/")?.strip_suffix(".rs")?.split_once('/')?;
+    Some((program, path.split('/').next()?))
+}
+
+/// Returns the last parts of quoted paths, and the modules of the same test program that the code may use.
+fn mentions_in(file: &str, text: &str) -> Vec<String> {
+    let names = text.split('"').filter_map(|quoted| quoted.rsplit_once('/')).map(|(_, name)| name);
+    let mut mentions: Vec<_> = names.filter(|name| name.contains('.')).map(str::to_owned).collect();
+
+    if let Some((program, _)) = module_of(file) {
+        let paths = text.split(|letter: char| !letter.is_alphanumeric() && !"_:".contains(letter));
+        let modules = paths.filter_map(|path| path.trim_start_matches("crate::").split_once("::"));
+        mentions.extend(modules.map(|(module, _)| format!("{program}/{module}")));
+    }
+    mentions
+}
+
+/// Returns the files that differ from the branch's upstream, or from the last commit if it has none, and the catalogue there.
+pub(super) fn since_upstream(checkout: &Checkout) -> Result<(Vec<String>, Option<Catalogue>)> {
     let base = checkout.git(&["merge-base", "HEAD", "@{upstream}"]).unwrap_or_else(|_| "HEAD".to_owned());
     let changed = checkout.git(&["diff", "--name-only", "--no-renames", base.trim()])?;
     let new = checkout.git(&["ls-files", "--others", "--exclude-standard"])?;
-    Ok(changed.lines().chain(new.lines()).map(str::to_owned).collect())
+    let files = changed.lines().chain(new.lines()).map(str::to_owned).collect();
+
+    let earlier = checkout.git(&["show", &format!("{}:{}", base.trim(), catalogue::FILE)]);
+    Ok((files, earlier.and_then(|text| Catalogue::parse(&text)).ok()))
 }
 
-/// Returns the steps that a file affects and its filters for the capabilities, or `None` if it can affect anything.
-fn effects(file: &str) -> Option<(&'static [&'static str], Vec<String>)> {
-    if let Some((_, modules)) = CAPABILITIES.iter().find(|(folder, _)| file.starts_with(folder)) {
-        let filters = modules.split(' ').map(|module| format!("{module}::"));
-        return Some((&FOR_RUST, filters.chain([GUARD.to_owned()]).collect()));
-    }
+/// Prints what today's catalogue selects for each commit of a range.
+pub(super) fn replay(checkout: &Checkout, graph: &Graph<'_>, range: &str) -> Result<()> {
+    let log = checkout.git(&["log", "--format=%x00%h", "--name-only", "--no-renames", range, "--"])?;
+    let commits: Vec<_> = log.split('\0').filter_map(|commit| commit.split_once('\n')).collect();
+    let mut everything_count = 0;
 
-    let is_in = |paths: &[&str]| paths.iter().any(|path| file.starts_with(path));
-    let is_text = file.ends_with(".md") && !file.starts_with("crates/");
-    match file.split('/').next()? {
-        "docs" if is_in(&TESTED_PAGES) => None,
-        "docs" if is_in(&["docs/images/"]) => Some((&FOR_WEB, Vec::new())),
-        // A test runs the commands of the manual.
-        "docs" if is_text && !is_in(&FOR_CONTRIBUTORS) => Some((&FOR_MANUAL, vec![MANUAL.to_owned()])),
-        _ if is_text => Some((&[], Vec::new())),
-        "web" => Some((&FOR_WEB, Vec::new())),
-        _ => None,
+    for (commit, files) in &commits {
+        let changes: Vec<_> = files.trim().lines().map(|file| graph.change(file)).collect();
+        if changes.iter().any(Change::affects_everything) {
+            everything_count += 1;
+            println!("{commit} {EVERYTHING}");
+        } else {
+            let jobs: Vec<_> = graph.select(&changes, None).iter().map(Job::title).collect();
+            println!("{commit} {}", jobs.join(", "));
+        }
     }
-}
-
-/// Keeps the steps that the files can affect, and limits the capabilities.
-pub(super) fn select(mut steps: Vec<Step>, files: &[String]) -> Vec<Step> {
-    let Some(effects) = files.iter().map(|file| effects(file)).collect::<Option<Vec<_>>>() else {
-        return steps;
-    };
-    let names: BTreeSet<_> = effects.iter().flat_map(|(names, _)| *names).chain(&ALWAYS).copied().collect();
-    let filters: BTreeSet<_> = effects.into_iter().flat_map(|(_, filters)| filters).collect();
-    steps.retain(|step| names.contains(step.name));
-    if let Some(step) = steps.iter_mut().find(|step| step.name == "capabilities") {
-        step.filters = filters.into_iter().collect();
-    }
-    steps
+    println!("{everything_count} of {} commits select everything", commits.len());
+    Ok(())
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::ci::steps::full;
-
-    fn selected(files: &[&str]) -> Vec<Step> {
-        select(full(), &files.iter().map(|file| (*file).to_owned()).collect::<Vec<_>>())
-    }
-
-    fn names(files: &[&str]) -> Vec<&'static str> {
-        selected(files).iter().map(|step| step.name).collect()
-    }
-
-    #[test]
-    fn a_change_selects_the_steps_that_it_can_affect() {
-        assert_eq!(names(&["README.md", "docs/decisions/index.md"]), ALWAYS);
-        assert_eq!(
-            names(&["web/src/main.tsx", "docs/images/room.webp"]),
-            [&ALWAYS[..], &FOR_WEB[..]].concat()
-        );
-        let steps = selected(&["crates/federation/federation/src/rooms.rs", "docs/operate/sites/index.md"]);
-        let capabilities = steps.iter().find(|step| step.name == "capabilities").unwrap();
-        assert_eq!(capabilities.filters, ["federation::", MANUAL, GUARD]);
-    }
-
-    #[test]
-    fn the_core_and_unknown_files_affect_everything() {
-        for file in ["crates/core/model/src/lib.rs", "Cargo.lock", "docs/operate/restore.md", "new/file"] {
-            let steps = selected(&["crates/alerts/alerts/src/lib.rs", file]);
-            assert!(
-                steps.len() == full().len() && steps.iter().all(|step| step.filters.is_empty()),
-                "{file}"
-            );
-        }
-    }
-
-    #[test]
-    fn the_tables_name_pages_folders_and_tests_that_exist() {
-        let checkout = Checkout::find().unwrap();
-        for page in TESTED_PAGES {
-            assert!(checkout.root().join(page).exists(), "{page}");
-        }
-
-        for (folder, modules) in CAPABILITIES {
-            assert!(checkout.root().join(folder).is_dir(), "{folder}");
-            for module in modules.split(' ') {
-                let file = format!("tests/capabilities/{}.rs", module.replace("::", "/"));
-                assert!(checkout.root().join(&file).is_file(), "{file}");
-            }
-        }
-    }
-}
+mod tests;

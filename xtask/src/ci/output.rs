@@ -4,9 +4,12 @@
 use std::io::{BufRead as _, BufReader, Read, Write};
 use std::sync::mpsc::{self, Receiver};
 use std::thread;
+use std::time::Instant;
 
 /// Starts the line with which a test says that it cannot run (`tests/src/skip.rs`).
 const SKIPPED: &str = "SKIPPED ";
+/// Starts the line with which a test says that this machine is too small to judge its real-time target.
+const NOT_MEASURABLE: &str = "NOT MEASURABLE ";
 const FAILURES_MAX: usize = 5;
 const LINES_MAX: usize = 20;
 const LINE_CHARS_MAX: usize = 500;
@@ -51,6 +54,8 @@ pub(super) struct Findings {
     pub(super) messages: Vec<String>,
     /// Each skipped test, with its reason.
     pub(super) skipped: Vec<String>,
+    /// Each target that could not be judged, with its reason.
+    pub(super) not_measurable: Vec<String>,
     /// The tests that have run for a long time, and have not ended.
     pub(super) unfinished: Vec<String>,
 }
@@ -61,6 +66,7 @@ impl Findings {
             self.messages.push(line.chars().take(LINE_CHARS_MAX).collect());
         }
         self.skipped.extend(line.strip_prefix(SKIPPED).map(str::to_owned));
+        self.not_measurable.extend(line.strip_prefix(NOT_MEASURABLE).map(str::to_owned));
         match line.strip_prefix("test ").and_then(|rest| rest.split_once(' ')) {
             Some((test, rest)) if rest.starts_with("has been running") => {
                 self.unfinished.push(test.to_owned());
@@ -71,11 +77,13 @@ impl Findings {
     }
 }
 
-/// Copies `output` to `copy`, and returns its lines as they appear. Corrects the "ok" of tests that were skipped.
+/// Copies `output` to `copy`, with `label` before each line, and returns the lines with their times as they appear. Corrects the
+/// "ok" of tests that were skipped.
 pub(super) fn watch(
     output: impl Read + Send + 'static,
     mut copy: impl Write + Send + 'static,
-) -> Receiver<String> {
+    label: String,
+) -> Receiver<(Instant, String)> {
     let (sender, receiver) = mpsc::channel();
     thread::spawn(move || {
         let mut false_lines = Vec::new();
@@ -86,8 +94,8 @@ pub(super) fn watch(
             } else if false_lines.contains(&line) {
                 line = line.replace("... ok", "... skipped");
             }
-            let _closed = writeln!(copy, "{line}");
-            let _ended = sender.send(line);
+            let _closed = writeln!(copy, "{label}{line}");
+            let _ended = sender.send((Instant::now(), line));
         }
     });
     receiver
@@ -98,7 +106,8 @@ mod tests {
     use super::*;
 
     fn read(output: &str) -> (Vec<String>, Findings) {
-        let lines: Vec<_> = watch(std::io::Cursor::new(output.to_owned()), std::io::sink()).iter().collect();
+        let lines = watch(std::io::Cursor::new(output.to_owned()), std::io::sink(), String::new());
+        let lines: Vec<_> = lines.iter().map(|(_, line)| line).collect();
         let mut findings = Findings::default();
         lines.iter().for_each(|line| findings.read(line));
         (lines, findings)
