@@ -27,6 +27,8 @@ type Result<T> = std::result::Result<T, Box<dyn Error>>;
 /// The step in which the short pauses of workers are skipped.
 const GATHERING_STEP_MS: u64 = 500;
 
+const POLL_INTERVAL: Duration = Duration::from_millis(2);
+
 /// Only a hang takes this long.
 const SETTLING_TIME_MAX: Duration = Duration::from_secs(180);
 
@@ -83,11 +85,12 @@ fn skip(folder: &Path, ms: u64) -> Result<()> {
 fn settle(folder: &Path) -> Result<()> {
     let started = Instant::now();
     while started.elapsed() < SETTLING_TIME_MAX {
-        match quiet::observe(|| (activity::is_working(), activity::is_gathering()))? {
+        let read = || (activity::is_working(), activity::is_gathering());
+        match if activity::is_working() { None } else { quiet::observe(read)? } {
             Some((false, false)) => return Ok(()),
             Some((false, true)) => skip(folder, GATHERING_STEP_MS)?,
             // A thread computes, or a round waits for a socket.
-            None | Some((true, _)) => std::thread::sleep(Duration::from_millis(1)),
+            None | Some((true, _)) => std::thread::sleep(POLL_INTERVAL),
         }
     }
     Err(format!("the workers have not settled within {SETTLING_TIME_MAX:?}").into())

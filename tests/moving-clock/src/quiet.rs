@@ -27,7 +27,7 @@ fn sleeping_threads() -> io::Result<Option<Vec<String>>> {
         if !status.contains("\nState:\tS") {
             return Ok(None);
         }
-        counts.extend(status.lines().filter(|line| line.contains("ctxt_switches")).map(str::to_owned));
+        counts.extend(status.split_once("\nvoluntary_ctxt_switches").map(|(_, counts)| counts.to_owned()));
     }
     Ok(Some(counts))
 }

@@ -10,9 +10,10 @@ use alphorn_model::{
     fact::AlertFact,
 };
 use alphorn_store::Reader;
+use alphorn_worker::NextRound;
 use futures_util::future::join_all;
 
-use crate::{audience::further_recipients, follower::NextRound, service::Alerts};
+use crate::{audience::further_recipients, service::Alerts};
 
 /// Timers that are read at once.
 const TIMERS_MAX: usize = 32;

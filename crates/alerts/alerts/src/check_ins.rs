@@ -17,12 +17,12 @@ use alphorn_model::{
     work_profile::{EXTENSION, PHONE},
 };
 use alphorn_store::Reader;
+use alphorn_worker::NextRound;
 
 use crate::queries::Queries as _;
 use crate::{access::unknown_alert, commands::conflict, people::profile_text, plan::NOTE_CHARS_MAX};
 use crate::{
     automatic::{NextRecord, advance, call_for_one, officer_targets, raising},
-    follower::NextRound,
     link::{ID_CHARS, short_hash},
     people::Person,
     service::Alerts,

@@ -14,11 +14,12 @@ mod outbox;
 mod pace;
 
 use alphorn_model::{Refusal, alert::Channel};
+use alphorn_worker::NextRound;
 use futures_util::future::BoxFuture;
 
 use self::outbox::Outbox;
 use crate::{
-    follower::{NextRound, Trigger, follow},
+    follower::{Trigger, follow},
     service::Alerts,
 };
 

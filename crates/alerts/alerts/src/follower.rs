@@ -3,12 +3,10 @@
 use std::time::Duration;
 
 use alphorn_model::Refusal;
-use alphorn_worker::{Backoff, Worker, activity};
+use alphorn_worker::{Backoff, NextRound, Worker, activity};
 
 use crate::clock_jumps;
 use crate::service::{Alerts, Changes};
-
-pub use alphorn_worker::NextRound;
 
 /// The pause after a failed round. It does not grow, because an alert must go out as soon as it can.
 const RETRY: Backoff = Backoff::constant(Duration::from_secs(1));

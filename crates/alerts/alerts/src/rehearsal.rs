@@ -11,6 +11,7 @@ use alphorn_model::fact::{Actor, AuditAction};
 use alphorn_model::reach::{Cause, Obstacle};
 use alphorn_model::{Aggregate, Refusal, TimestampMs};
 use alphorn_store::{AuditEntry, AuditFilter, Reader};
+use alphorn_worker::NextRound;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -18,7 +19,6 @@ use crate::queries::Queries as _;
 use crate::{
     audience::{RECIPIENTS_MAX, resolve_with_places},
     commands::audit,
-    follower::NextRound,
     locations,
     people::Person,
     reach::Reach,

@@ -12,6 +12,7 @@ use alphorn_model::{
     fact::AlertProgressFact,
 };
 use alphorn_store::{Reader, StoredEvent};
+use alphorn_worker::NextRound;
 use futures_util::future::join_all;
 use serde_json::{Value, json};
 
@@ -20,7 +21,6 @@ use crate::queries::Reply;
 use crate::texts::HelpTexts;
 use crate::{
     answers::{parse_choice, says_more, without_quotation},
-    follower::NextRound,
     plan::NOTE_CHARS_MAX,
     rooms::{self, ALERT_FIELD},
     service::Alerts,

@@ -12,10 +12,11 @@ use alphorn_model::{
     fact::{AccountFact, AlertSetupFact, Transaction},
 };
 use alphorn_store::{Membership, Reader};
+use alphorn_worker::NextRound;
 use futures_util::future::join_all;
 use serde_json::{Map, Value, json};
 
-use crate::{follower::NextRound, people::is_active_account, service::Alerts, texts::Texts};
+use crate::{people::is_active_account, service::Alerts, texts::Texts};
 
 /// The field of messages that names their alert.
 pub(crate) const ALERT_FIELD: &str = "io.alphorn.alert";

@@ -8,11 +8,12 @@ use alphorn_model::{
     feature_level::{FIFTH, FOURTH},
 };
 use alphorn_store::Reader;
+use alphorn_worker::NextRound;
 
 use crate::{
     automatic::{NextRecord, advance},
     commands::{audit, conflict},
-    follower::{NextRound, Trigger, follow},
+    follower::{Trigger, follow},
     plan::TEMPLATES_MAX,
     queries::Queries as _,
     service::Alerts,

@@ -4,12 +4,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use alphorn_alerts::follower::NextRound;
 use alphorn_meetings::{membership, telephones::meeting};
 use alphorn_model::fact::AccountFact;
 use alphorn_model::telephone::{Telephone, TelephoneOrigin, TelephoneState};
 use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs};
 use alphorn_store::Membership;
+use alphorn_worker::NextRound;
 
 use crate::line::Line;
 use crate::queries::{Queries as _, StoredTelephone};

@@ -4,7 +4,6 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use alphorn_alerts::conferences::ConferenceHooks;
-use alphorn_alerts::follower::NextRound;
 use alphorn_alerts::service::{Alerts, Changes};
 use alphorn_client_calls::{Calls, SERVICE};
 use alphorn_engine::budget::Rate;
@@ -14,7 +13,7 @@ use alphorn_meetings::telephones::Telephony;
 use alphorn_model::fact::{AdministrationFact, AlertFact, MeetingFact};
 use alphorn_model::{Fact, Refusal, secret};
 use alphorn_phone_gateway::Gateway;
-use alphorn_worker::{Backoff, Worker, activity, next_change, supervise};
+use alphorn_worker::{Backoff, NextRound, Worker, activity, next_change, supervise};
 use parking_lot::Mutex;
 
 use crate::doctor::CHECK;

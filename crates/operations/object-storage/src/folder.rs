@@ -127,6 +127,9 @@ impl Folder {
     }
 
     pub(super) async fn delete_unfinished(&self, before: TimestampMs) -> Result<()> {
+        // The times of files do not follow the clock of a test.
+        let before = before.saturating_sub(alphorn_model::cluster_time::skipped_ms());
+
         self.run(move |root| {
             // Other folders, such as `lost+found`, may not be readable.
             let folders = fs::read_dir(root)?.flatten().filter_map(|top| fs::read_dir(top.path()).ok());

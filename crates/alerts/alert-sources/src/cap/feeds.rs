@@ -6,13 +6,12 @@ use alphorn_alert_tables::{StoredCapSource, prelude::*};
 use alphorn_alerts::{
     access::officers,
     automatic::messages,
-    follower::NextRound,
     link::token_hash,
     service::{Alerts, Changes},
 };
 use alphorn_egress::{Download, EgressError, resolve_reference};
 use alphorn_model::{Aggregate, Fact, Refusal, fact::CapFact};
-use alphorn_worker::{Outcome, Worker, next_change};
+use alphorn_worker::{NextRound, Outcome, Worker, next_change};
 use futures_util::{StreamExt as _, future::join_all, stream};
 use tokio::task::spawn_blocking;
 

@@ -6,7 +6,6 @@ use alphorn_alert_tables::{StoredCapSource, prelude::*};
 use alphorn_alerts::{
     access::duty_officer_of,
     automatic::{NextRecord, advance, call_for_one, closing, officer_targets, raising},
-    follower::NextRound,
     link::{ID_CHARS, short_hash},
     plan::{TEXT_CHARS_MAX, TITLE_CHARS_MAX},
     queries::Queries as _,
@@ -22,6 +21,7 @@ use alphorn_model::{
     fact::CapFact,
 };
 use alphorn_store::Reader;
+use alphorn_worker::NextRound;
 
 use crate::queries::cap::CapQueries as _;
 use crate::{sources::shorten, texts::SourceTexts};

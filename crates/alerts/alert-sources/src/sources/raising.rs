@@ -7,7 +7,6 @@ use alphorn_alerts::{
     access::duty_officer_of,
     audience::{RECIPIENTS_MAX, new_recipient, resolve_first},
     commands::{OPEN_ALERTS_MAX, audit},
-    follower::NextRound,
     link::{ID_CHARS, short_hash},
     plan::{TEXT_CHARS_MAX, TITLE_CHARS_MAX},
     queries::Queries as _,
@@ -23,6 +22,7 @@ use alphorn_model::{
     integration::{SOURCE_PREFIX, Signal},
 };
 use alphorn_store::Reader;
+use alphorn_worker::NextRound;
 
 use super::{HOUR_MS, SIGNALS_MAX, WINDOW_MS, shorten, silence, template};
 use crate::texts::SourceTexts;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use alphorn_alert_tables::{StoredWebhook, prelude::*};
 use alphorn_alerts::{
-    follower::{NextRound, Trigger, follow},
+    follower::{Trigger, follow},
     link::short_hash,
     schedule::format_utc,
     service::{Alerts, Changes},
@@ -14,7 +14,7 @@ use alphorn_egress::{EgressError, SignedWebhook};
 use alphorn_engine::ReadError;
 use alphorn_model::{Aggregate, Fact, Refusal, fact::WebhookFact};
 use alphorn_store::Reader;
-use alphorn_worker::{Worker, next_change};
+use alphorn_worker::{NextRound, Worker, next_change};
 use futures_util::future::join_all;
 use serde_json::json;
 

@@ -18,6 +18,7 @@ use alphorn_model::{
     alert::DeliveryOutcome,
     fact::{AlertProgressFact, DeliveryKey},
 };
+use alphorn_worker::NextRound;
 use futures_util::future::BoxFuture;
 use tokio::{
     sync::Mutex,
@@ -33,7 +34,7 @@ use super::{
     Carrier,
     outbox::{Batch, Demand, Job, Outbox, POLL_INTERVAL},
 };
-use crate::{follower::NextRound, phone_book::PhoneBook};
+use crate::phone_book::PhoneBook;
 
 /// Messages that are examined in one round.
 const EXAMINED_MAX: usize = 2_000;

@@ -4,6 +4,7 @@ use alphorn_model::{
     Refusal,
     alert::{DeliveryOutcome, Notice, Severity},
 };
+use alphorn_worker::NextRound;
 use futures_util::future::{BoxFuture, join_all};
 use serde_json::{Value, json};
 
@@ -13,7 +14,6 @@ use super::{
 };
 use crate::{
     answers::keycap,
-    follower::NextRound,
     rooms::{self, ALERT_FIELD, AlertRoom},
     service::Alerts,
 };

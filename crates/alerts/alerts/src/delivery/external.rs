@@ -13,7 +13,7 @@ use alphorn_model::{
     alert::{Channel, DeliveryOutcome},
     fact::AlertProgressFact,
 };
-use alphorn_worker::clock::Instant;
+use alphorn_worker::{NextRound, clock::Instant};
 use futures_util::future::{BoxFuture, join_all};
 use tokio::sync::watch;
 
@@ -24,7 +24,6 @@ use super::{
     pace::Pacer,
 };
 use crate::{
-    follower::NextRound,
     health::{provider_states, usage_fact},
     service::Alerts,
 };

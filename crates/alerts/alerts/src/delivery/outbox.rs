@@ -15,12 +15,12 @@ use alphorn_model::{
     fact::{AlertProgressFact, DeliveryKey},
 };
 use alphorn_store::Reader;
+use alphorn_worker::NextRound;
 use serde_json::json;
 
 use super::budget::Budget;
 use crate::sms::receipts::NOTICE_MARKS;
 use crate::{
-    follower::NextRound,
     health::provider_states,
     link::short_hash,
     locations::{needs_internet, provider_id},

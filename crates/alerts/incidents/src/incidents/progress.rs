@@ -7,7 +7,6 @@ use alphorn_alert_tables::{Incident, IncidentRole, prelude::*};
 use alphorn_alerts::{
     access::officers,
     automatic::{NextRecord, advance, call_for_one, closing, messages, raising},
-    follower::NextRound,
     people::is_active,
     plan::TARGETS_MAX,
     queries::Queries as _,
@@ -23,6 +22,7 @@ use alphorn_model::{
     incident::{Entry, IncidentChange},
 };
 use alphorn_store::Reader;
+use alphorn_worker::NextRound;
 use serde_json::json;
 
 use super::{AUTHOR_ENTRIES_MAX, OPEN_MAX, call_id, heading};

@@ -1,9 +1,7 @@
 //! The follower that opens the incident which the plan of an alert names.
 
 use alphorn_alert_tables::{Alert, prelude::*};
-use alphorn_alerts::{
-    commands::audit, follower::NextRound, queries::Queries as _, service::Alerts, texts::Texts,
-};
+use alphorn_alerts::{commands::audit, queries::Queries as _, service::Alerts, texts::Texts};
 use alphorn_engine::ReadError;
 use alphorn_model::{
     Aggregate, Fact, Position, Refusal, TimestampMs,
@@ -13,6 +11,7 @@ use alphorn_model::{
     integration::SOURCE_PREFIX,
 };
 use alphorn_store::Reader;
+use alphorn_worker::NextRound;
 
 use super::{OPEN_MAX, changes::first_members};
 use crate::texts::IncidentTexts;

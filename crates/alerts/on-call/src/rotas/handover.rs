@@ -6,7 +6,6 @@ use alphorn_alert_tables::{StoredRota, prelude::*};
 use alphorn_alerts::{
     access::{needs, officers, require},
     duty::on_duty,
-    follower::NextRound,
     people::{Person, is_active},
     principal::Principal,
     queries::rotas::{RotaMessage, RotaQueries as _},
@@ -18,6 +17,7 @@ use alphorn_engine::ReadError;
 use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs, fact::RotaFact, rota::HandoverNote};
 use alphorn_model::{DAY_MS, form::check_line};
 use alphorn_store::Reader;
+use alphorn_worker::NextRound;
 use futures_util::future::join_all;
 use serde_json::json;
 

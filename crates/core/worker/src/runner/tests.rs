@@ -1,3 +1,5 @@
+//! The runner, on a clock that the tests move by minutes.
+
 use alphorn_model::cluster_time::skipped_ms;
 
 use super::*;
