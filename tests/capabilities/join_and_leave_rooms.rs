@@ -289,20 +289,24 @@ async fn a_join_is_answered_before_sync_returns_the_room() {
     let mut since = bob.sync(None).await["next_batch"].as_str().unwrap().to_owned();
     for _ in 0..10 {
         let room = alice.create_room(json!({ "preset": "public_chat" })).await;
-        let sync = async {
-            let (_, next) =
-                waiting.sync_until(Some(&since), |sync| sync["rooms"]["join"].get(&room).map(drop)).await;
-            (std::time::Instant::now(), next)
-        };
+        let sync = waiting.sync_until(Some(&since), |sync| sync["rooms"]["join"].get(&room).map(drop));
+        let mut socket = std::net::TcpStream::connect(server.address()).unwrap();
+        let request = format!(
+            "POST /_matrix/client/v3/join/{} HTTP/1.1\r\nHost: test\r\nAuthorization: Bearer {}\r\nContent-Length: 2\r\n\r\n{{}}",
+            segment(&room),
+            bob.access_token
+        );
         let join = async {
             tokio::time::sleep(std::time::Duration::from_millis(30)).await;
-            bob.join(&room).await;
-            std::time::Instant::now()
+            std::io::Write::write_all(&mut socket, request.as_bytes()).unwrap();
         };
-        let ((synced, next), joined) = tokio::join!(sync, join);
-        // Two responses that arrive almost together can be read in either order.
-        let tolerance = std::time::Duration::from_millis(2);
-        assert!(joined < synced + tolerance, "the sync returned {:?} too early", joined - synced);
+        let ((_, next), ()) = tokio::join!(sync, join);
+
+        // The socket shows what has arrived, however late this thread runs.
+        socket.set_nonblocking(true).unwrap();
+        let mut status = [0; 12];
+        assert!(socket.peek(&mut status).is_ok(), "the sync returned before the join");
+        assert_eq!(&status, b"HTTP/1.1 200");
         since = next;
     }
 }
