@@ -174,7 +174,7 @@ impl Drop for Daemon {
 /// Returns unused ports below the range from which the kernel assigns them, so that no other socket takes them.
 pub(crate) fn free_ports<const N: usize>() -> [u16; N] {
     static NEXT: AtomicU16 = AtomicU16::new(0);
-    let first = 10_000 + u16::try_from(std::process::id() % 100).unwrap() * 100;
+    let first = 10_000 + u16::try_from(std::process::id() % 20).unwrap() * 100;
     let mut ports = std::iter::repeat_with(|| first + NEXT.fetch_add(1, Ordering::Relaxed));
     [(); N].map(|()| ports.find(|port| TcpListener::bind(("0.0.0.0", *port)).is_ok()).unwrap())
 }
