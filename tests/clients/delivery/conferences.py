@@ -1,12 +1,11 @@
 """Fixed scenarios with telephones in meetings."""
 
 import json
-import os
 import secrets
-import socket
-import subprocess
 
-from house import CLIENT, OWN_NUMBER, House, plan, user_id
+from common.client import ADMIN, CLIENT
+from common.servers import Nats
+from house import OWN_NUMBER, House, Person, plan, user_id
 from meetings import (
     ASKS_FOR_PIN,
     DIAL_IN,
@@ -19,10 +18,9 @@ from meetings import (
     expect_end,
     has_heard_voice,
 )
+from patience import until
 from pbx import Call, key_for
-from waiting import until
 
-ADMIN = "/_alphorn/admin/v1"
 ALLOWANCE = "io.alphorn.call.telephones"
 RULES = "io.alphorn.call.rules"
 OFFER = "conference call about this alert"
@@ -171,7 +169,7 @@ def pins(house: House) -> None:
     meeting = Meeting.create(house, telephones=False, **form)
     old = meeting.request("PUT", f"{MEETINGS}/{meeting.id}", form | {"telephones": True})["dial_in"]["pin"]
     pin = meeting.request("POST", f"{MEETINGS}/{meeting.id}/link", {})["dial_in"]["pin"]
-    _, calendar = house.exchange(house.admin, "GET", f"{MEETINGS}/{meeting.id}/invitation.ics", None)
+    calendar = Person(house, house.admin).fetch("GET", f"{MEETINGS}/{meeting.id}/invitation.ics")
     assert f"{pin[:3]} {pin[3:6]} {pin[6:]}" in calendar.decode().replace("\r\n ", "")
     assert b"SEQUENCE:2" in calendar
 
@@ -301,8 +299,7 @@ def drill_across_a_planned_restart(house: House) -> None:
     meeting = Meeting.named(house, "DRILL · flood")
     call = meeting.accept(answer(house.pbx.pick_up("4100"), "flood"), "about this drill")
 
-    house.process.terminate()
-    house.process.wait()
+    house.server.stop()
     house.start()
     expect_end(call)
     meeting.take_call_back("4100")
@@ -336,30 +333,17 @@ def conference_after_restart(house: House) -> None:
 
 def start_cluster(first: House) -> House:
     """Returns the second node. The first one has started alone, and so sends the alerts."""
-    with socket.create_server((first.host, 0)) as probe:
-        address = f"{first.host}:{probe.getsockname()[1]}"
-    jetstream = {"store_dir": str(first.folder), "sync_interval": "always", "max_file_store": 1 << 40}
-    (first.folder / "nats.conf").write_text(json.dumps({"listen": address, "max_payload": 8 << 20, "jetstream": jetstream}, indent=1))
-    nats = subprocess.Popen([os.environ["ALPHORN_NATS_SERVER"], "-c", first.folder / "nats.conf", "-l", first.folder / "nats.log"])
-    first.cleanup.callback(nats.kill)
-
-    def settings(node: House, number: int) -> str:
-        return f"""[cluster]
-            nats = ["nats://{address}"]
-            secret = "the secret of a cluster for tests only"
-            node = {number}
-            node_url = "http://{node.host}:{node.port}"
-            """
-
-    first.configure(settings(first, 1), has_calls=True)
-    until("the log exists", lambda: first.spawn("cluster init --replicas 1").wait() == 0)
-    first.open(settings(first, 1), has_calls=True)
+    nats = Nats(first.folder)
+    first.configure(has_calls=True)
+    first.server.join_cluster(nats, 1).create_log()
+    first.open(has_calls=True)
 
     (first.folder / "second").mkdir()
     second = House(first.folder / "second", first.cleanup)
     second.pbx = first.pbx
     second.admin = first.admin
-    second.configure(settings(second, 2), has_calls=True)
+    second.server.join_cluster(nats, 2)
+    second.configure(has_calls=True)
     second.start()
     return second
 
@@ -375,7 +359,7 @@ def conference_in_a_cluster(house: House) -> None:
     until("the keys arrive", lambda: calls[0].keys_heard() == "7*")
 
     # The phone system does not notice it, so the other node has to end the silent calls.
-    house.process.kill()
+    house.server.kill()
     for call in calls:
         expect_end(call)
     assert_hears(meeting.take_call_back("4100"), meeting.take_call_back("4101"))

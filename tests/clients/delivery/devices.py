@@ -7,7 +7,8 @@ import time
 from contextlib import suppress
 from urllib.parse import quote
 
-from house import ALERTS, CLIENT, House, Json, Refused, user_id
+from common.client import ALERTS, CLIENT, Refused
+from house import House, Json, user_id
 from pbx import CallToPhone, key_for
 from record import Arrival, Record
 from world import ANSWER_WORDS, END_WORD, Member, World

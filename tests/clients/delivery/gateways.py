@@ -10,10 +10,11 @@ from contextlib import suppress
 from http.server import BaseHTTPRequestHandler
 from socketserver import StreamRequestHandler, ThreadingTCPServer
 
-from house import ALERTS, House, Json
+from common.client import ALERTS
+from common.waiting import background
+from house import House, Json
 from pbx import HOST
 from record import Arrival, Record
-from waiting import background
 from world import World
 
 SMS_GATEWAYS = ["cloud", "modem"]

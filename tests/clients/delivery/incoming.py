@@ -3,9 +3,10 @@
 import base64
 import json
 
-from house import ALERTS, OWN_NUMBER, House, Json, plan, user_id
+from common.client import ALERTS
+from house import OWN_NUMBER, House, Json, plan, user_id
+from patience import until
 from pbx import SILENCE, VOICE, Call, key_for
-from waiting import until
 
 ALARM_NUMBER = "2222"
 PIN = "739155"

@@ -1,10 +1,7 @@
 """Runs the seeded simulation and the fixed scenarios side by side, each with a server of its own."""
 
 import argparse
-import shutil
-import signal
 import sys
-import tempfile
 import threading
 import time
 import traceback
@@ -16,7 +13,10 @@ from pathlib import Path
 import conferences
 import incoming
 import outgoing
-import waiting
+import patience
+from common import processes
+from common.report import passed
+from common.waiting import background
 from house import Closed, House
 from simulation import simulate
 
@@ -34,30 +34,24 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--seed", type=int, nargs="+", default=[1], help="one simulation for each (default: 1)")
     parser.add_argument("--only", nargs="+", choices=names, default=usual, metavar="NAME", help=", ".join(names))
     parser.add_argument("--conferences", dest="only", action="store_const", const=of_conferences, help="all about telephones in meetings")
-    parser.add_argument("--patience", type=int, default=waiting.patience_s, help="seconds after which something counts as missing")
+    parser.add_argument("--patience", type=int, default=patience.seconds, help="seconds after which something counts as missing")
     parser.add_argument("--basic", action="store_true", help="simulate no translations, updates, dry runs or numbers of places")
     return parser.parse_args()
 
 
 def passes(name: str, test: Callable[[House], None]) -> bool:
-    folder = Path(tempfile.mkdtemp(prefix="delivery-"))
-    start = time.monotonic()
-
-    try:
+    def scenario(folder: Path) -> None:
+        start = time.monotonic()
         with ExitStack() as cleanup:
             test(House(folder, cleanup))
-    except Exception:
-        print(f"not ok - {name} (see trace.log and server.log in {folder})\n{traceback.format_exc()}")
-        return False
+        passed(f"{name} ({time.monotonic() - start:.0f} s)")
 
-    print(f"ok - {name} ({time.monotonic() - start:.0f} s)")
-    shutil.rmtree(folder, ignore_errors=True)
-    return True
+    return processes.passes(name, scenario)
 
 
 def main() -> int:
     options = parse_options()
-    waiting.patience_s = options.patience
+    patience.seconds = options.patience
     seeds = options.seed if "simulation" in options.only else []
     tests = {f"simulation --seed {seed}": partial(simulate, seed=seed, is_basic=options.basic) for seed in seeds}
     tests |= {name: test for name, test in SCENARIOS.items() if name in options.only}
@@ -77,8 +71,7 @@ def main() -> int:
         results.append(False)
 
     threading.excepthook = fail
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    for thread in [waiting.background(run, name) for name in tests]:
+    for thread in [background(run, name) for name in tests]:
         thread.join()
 
     print(f"{results.count(True)} passed, {results.count(False)} failed")

@@ -5,9 +5,11 @@ import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
-from house import CLIENT, House, Json, Refused
+from common.client import CLIENT, Refused
+from common.waiting import background
+from house import House, Json
+from patience import until
 from pbx import SILENCE, VOICE, Call
-from waiting import background, until
 
 MEETINGS = "/_alphorn/v1/meetings"
 TELEPHONES = f"{MEETINGS}/telephones"

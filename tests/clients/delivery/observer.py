@@ -7,7 +7,7 @@ A claim is always fetched before the record is read, so a slow machine cannot ma
 import time
 from collections.abc import Callable, Iterable, Iterator
 
-import waiting
+import patience
 from house import House, Json
 from record import Arrival, Record
 from world import EMERGENCY_NUMBERS, EXTERNAL, LANGUAGES, Alert, Member, World
@@ -34,7 +34,7 @@ class Observer:
                 print(f"seed {self.world.seed}: {violation}")
 
     def settle(self, check: Callable[[Alert], Iterable[str]], *alerts: Alert) -> None:
-        deadline = time.monotonic() + waiting.patience_s
+        deadline = time.monotonic() + patience.seconds
         for alert in alerts:
             while (missing := set(check(alert)) - self.violations) and time.monotonic() < deadline:
                 time.sleep(1)

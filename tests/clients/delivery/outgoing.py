@@ -1,18 +1,18 @@
 """Fixed scenarios in which the server calls. A phone rings until the scenario does something with it."""
 
-import time
 from contextlib import suppress
 
-from house import OWN_NUMBER, House, Refused
+from common.client import Refused
+from house import OWN_NUMBER, House
+from patience import until
 from pbx import CallToPhone, key_for
 from speech import RATE
-from waiting import until
 
 MOBILE = "+41795550101"
 HOME = "+41445550101"
 
-# Longer than the pause between two of the server's checks of a failing system.
-WATCH_S = 45
+# The server begins a check of its phone system only when it has judged the one before.
+JUDGED_CHECKS = 1
 
 
 def shared_phone(house: House) -> None:
@@ -251,11 +251,15 @@ def failing_system_stays_failing(house: House) -> None:
     house.alert("fire")
     until("the system counts as failing", lambda: house.get("/phone_system")["error"])
     house.kill()
+    earlier_checks = len(house.pbx.checks)
     house.start()
 
-    for _ in range(WATCH_S):
-        time.sleep(1)
+    def has_judged_a_check() -> bool:
+        checks = len(house.pbx.checks) - earlier_checks
         assert house.get("/phone_system")["error"], "the system counts as healthy, although no call has rung"
+        return checks > JUDGED_CHECKS
+
+    until("the server has checked the system again", has_judged_a_check)
     assert house.get("/readiness")["ringing"] == 0
 
     house.pbx.phone = CallToPhone.ring_out

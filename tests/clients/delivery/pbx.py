@@ -12,9 +12,10 @@ import threading
 import time
 from collections.abc import Callable
 
-import waiting
+import patience
+from common.waiting import background
+from patience import until
 from speech import Ear
-from waiting import background, until
 
 HOST = "127.0.0.1"
 DATAGRAM_BYTES_MAX = 65535
@@ -39,7 +40,7 @@ Address = tuple[str, int]
 def udp_socket() -> socket.socket:
     endpoint = socket.socket(type=socket.SOCK_DGRAM)
     endpoint.bind((HOST, 0))
-    endpoint.settimeout(waiting.POLL_S)
+    endpoint.settimeout(patience.POLL_S)
     return endpoint
 
 
@@ -105,7 +106,7 @@ class Call:
     def listen(self) -> str:
         """Returns the next text, or an empty one after the end of the call."""
         try:
-            return self.unread.get(timeout=waiting.patience_s)
+            return self.unread.get(timeout=patience.seconds)
         except queue.Empty:
             return ""
 
@@ -231,6 +232,7 @@ class Pbx:
         self.server: Address | None = None
         self.dialogs: dict[str, Call] = {}
         self.calls: list[CallToPhone] = []
+        self.checks: set[str] = set()
         self.phone: Callable[[CallToPhone], None] = CallToPhone.ring
         background(self.serve)
 
@@ -278,6 +280,8 @@ class Pbx:
                 call.ended.set()
             case _:
                 self.trace(f"phone system gets {message.method} from port {message.sender[1]}")
+                if message.method == "OPTIONS":
+                    self.checks.add(message["Call-ID"])
                 self.server = message.sender
                 self.reply(message, 200)
 

@@ -9,12 +9,14 @@ import time
 from collections import Counter
 from dataclasses import replace
 
+from common.client import ALERTS, CLIENT
+from common.waiting import background
 from devices import Chat, Desktop, Phones
 from gateways import SMS_GATEWAYS, Gateways
-from house import ALERTS, CLIENT, House, Json
+from house import House, Json
 from observer import Observer
+from patience import until
 from record import Record
-from waiting import background, until
 from world import ALERT_WORDS, END_WORD, EXTERNAL, LANGUAGES, UPDATE_WORDS, Alert, Member, Template, World
 
 LINES = 10
