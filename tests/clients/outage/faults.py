@@ -2,11 +2,12 @@
 
 import contextlib
 import glob
-import http.client
 import os
 import signal
 
-from machines import ALERTS, CLIENT, Device, Machine, building, say, set_up, shell, until
+from common.building import Device, Machine, building, say, set_up, until
+from common.client import ALERTS, CLIENT, Refused
+from common.processes import shell
 from services import start_name_servers
 
 
@@ -30,8 +31,8 @@ def full_disk():
             pass
 
     def is_noticed():
-        with contextlib.suppress(http.client.HTTPException):
-            admin.write(room, "x" * 30_000)
+        with contextlib.suppress(Refused):
+            admin.say(room, "x" * 30_000)
         return "replica/disk@2" in admin.findings()
 
     until("the page names the full disk", is_noticed)
@@ -45,14 +46,14 @@ def damaged_replica():
     node = third.processes.pop("serve")
     node.terminate()
     node.wait()
-    events = [until("a message is sent", lambda text=text: admin.write(room, text)) for text in ("a-record-to-damage", "the-next-one")]
+    events = [until("a message is sent", lambda text=text: admin.say(room, text)) for text in ("a-record-to-damage", "the-next-one")]
 
     def blocks_with(text):
         return [block for block in third.disk.glob("data/cluster/log/*/jetstream/ALPHORN/streams/*/msgs/*.blk") if text in block.read_bytes()]
 
     until("the third replica has them", lambda: blocks_with(b"the-next-one"))
     third.stop()
-    until("the healed machine carries the writes", lambda: admin.write(room))
+    until("the healed machine carries the writes", lambda: admin.say(room, "hello"))
     (block,) = blocks_with(b"a-record-to-damage")
     block.write_bytes(block.read_bytes().replace(b"a-record-to-damage", b"a-record-is-broken"))
     third.start()
@@ -65,12 +66,12 @@ def damaged_replica():
 with building() as folder:
     first, second, third = machines = [Machine(folder, n) for n in (1, 2, 3)]
     shell(f"mount -t tmpfs -o size=8g disk {second.disk}")
-    start_name_servers(machines)
+    start_name_servers(folder, machines)
     admin = set_up(*machines)
     first.run("user add nurse --password-stdin")
-    nurse, content = Device(first).sign_in("nurse"), os.urandom(700_000)
-    room = admin.call("POST", f"{CLIENT}/createRoom", {})["room_id"]
-    file = until("a file is uploaded", lambda: Device(third, admin.token).call("POST", "/_matrix/media/v3/upload", content))["content_uri"]
+    nurse, content = Device(first).log_in("nurse"), os.urandom(700_000)
+    room = admin.room()
+    file = until("a file is uploaded", lambda: Device(third, admin.token).upload(content))
     wrong_clock()
     until("any machine can fail again", first.any_can_fail)
     full_disk()
@@ -80,8 +81,8 @@ with building() as folder:
         machine.stop(signal.SIGKILL)
     say(first.run("cluster leave --alone"))
     first.start()
-    assert admin.call("GET", f"/_matrix/client/v1/media/download/{file.removeprefix('mxc://')}") == content
+    assert admin.download(file) == content
     assert admin.call("GET", f"{CLIENT}/rooms/{room}/event/{event}")["content"]["body"] == "a-record-to-damage"
-    admin.write(room)
+    admin.say(room, "hello")
     first.stop()
     shell(f"umount -l {second.disk}")

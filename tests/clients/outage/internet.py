@@ -6,8 +6,10 @@ import statistics
 import sys
 import time
 
-from machines import ALERTS, CLIENT, Device, Machine, building, say, set_up, until
-from services import CLOUD, HOUSE, Gateway, connect_line, cut_line, make_certificates, start_directory, start_name_servers
+from common.building import HOUSE, Device, Machine, building, say, set_up, until
+from common.client import ALERTS, CLIENT
+from common.receivers import make_certificates
+from services import CLOUD, Gateway, connect_line, cut_line, start_directory, start_name_servers
 
 IS_SHORT = sys.argv[2] == "short"
 PEOPLE, PHONES = (60, 30) if IS_SHORT else (3000, 300)
@@ -25,9 +27,7 @@ def gateway_settings(folder):
 
 
 def give_phone(machine, user):
-    device = Device(machine).sign_in(user)
-    pusher = {"kind": "http", "pushkey": user, "data": {"url": "https://push.cloud.test/_matrix/push/v1/notify"}, "lang": "en"}
-    device.call("POST", f"{CLIENT}/pushers/set", {**pusher, "app_id": "app", "app_display_name": "App", "device_display_name": "Phone"})
+    Device(machine).log_in(user).set_pusher(user, {"url": "https://push.cloud.test/_matrix/push/v1/notify"})
 
 
 def texted(title, gateways):
@@ -49,9 +49,9 @@ def alert_while_chatting(title):
     while len(texted(title, [modem, cloud_sms])) < len(predicted) or time.monotonic() < start + (2 if IS_SHORT else 30):
         assert time.monotonic() < start + 600, f"{title}: only {len(texted(title, [modem, cloud_sms]))} text messages"
         at = time.monotonic()
-        colleague.call("GET", f"{CLIENT}/rooms/{room}/event/{admin.write(room)}")
+        colleague.call("GET", f"{CLIENT}/rooms/{room}/event/{admin.say(room, 'hello')}")
         chats.append(time.monotonic() - at)
-        colleague.call("GET", "/health")
+        assert colleague.responds("/health")
         time.sleep(0.2)
     times = statistics.median(chats), max(chats), max(texted(title, [modem, cloud_sms]).values()) - start
     say("{}: a message takes {:.3f} s, at most {:.2f} s; the last text message comes after {:.1f} s".format(title, *times))
@@ -59,18 +59,18 @@ def alert_while_chatting(title):
 
 
 with building() as folder:
-    make_certificates(folder)
+    make_certificates(folder, "DNS:*.clinic.test,DNS:*.cloud.test")
     slapd, directory = start_directory(folder, NUMBERS)
     machines = [Machine(folder, n, gateway_settings(folder) + directory) for n in ([1] if sys.argv[1] == "alone" else [1, 2, 3])]
-    start_name_servers(machines)
+    start_name_servers(folder, machines)
     modem, cloud_sms, push = Gateway(folder, HOUSE, 8443), Gateway(folder, CLOUD, 8443), Gateway(folder, CLOUD, 443)
     admin, first = set_up(*machines), machines[0]
     until("everybody has an account", lambda: admin.call("GET", f"{ALERTS}/readiness")["people"] == PEOPLE + 1, 900)
     for n in range(PHONES):
         give_phone(first, f"p{n}")
-    colleague = Device(first).sign_in(f"p{PHONES}")
-    room = admin.call("POST", f"{CLIENT}/createRoom", {"preset": "public_chat"})["room_id"]
-    colleague.call("POST", f"{CLIENT}/join/{room}", {})
+    colleague = Device(first).log_in(f"p{PHONES}")
+    room = admin.room(preset="public_chat")
+    colleague.join(room)
 
     predicted = reached_in(admin.call("GET", f"{ALERTS}/readiness/without-internet"))
     line = until("the page has a prediction", lambda: admin.findings().get("phones/offline"))
@@ -87,14 +87,14 @@ with building() as folder:
     after = alert_while_chatting("After")
     assert set(texted("After", [modem, cloud_sms])) | pushed("After") == predicted
     say(f"exactly the {len(predicted)} predicted people are reached")
-    Device(machines[-1]).sign_in(f"p{PEOPLE - 1}")
+    Device(machines[-1]).log_in(f"p{PEOPLE - 1}")
     until("the page says that push fails", lambda: "push" in admin.faults())
     slapd.send_signal(signal.SIGSTOP)
     admin.alert("Restart")
     first.stop()
     first.start()
     until("an alert outlasts the restart", lambda: set(texted("Restart", [modem])) == predicted)
-    until("a saved password works while the directory hangs", lambda: Device(first).sign_in("p2").call("GET", f"{CLIENT}/joined_rooms"))
+    until("a saved password works while the directory hangs", lambda: Device(first).log_in("p2").call("GET", f"{CLIENT}/joined_rooms"))
     until("the page says that the directory fails", lambda: "directory" in admin.faults())
 
     connect_line()

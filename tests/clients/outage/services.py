@@ -1,13 +1,12 @@
 """What surrounds the machines: dnsmasq, OpenLDAP, gateways in the building and in the cloud, and the line between them."""
 
-import http.server
 import json
-import ssl
-import subprocess
-import threading
 import time
 
-from machines import HOUSE, NAME, PASSWORD, shell
+from common.building import HOUSE, NAME
+from common.client import PASSWORD
+from common.processes import run, shell, spawn
+from common.receivers import Receiver
 
 # It has to pass for a public address. No packet can leave the namespaces.
 CLOUD, BASE = "11.77.0.10", "dc=clinic,dc=test"
@@ -23,7 +22,7 @@ def cut_line():
         ip address del {CLOUD}/32 dev lo""")
 
 
-def start_name_servers(machines):
+def start_name_servers(folder, machines):
     """The building's server holds its own names, and asks one in the cloud for the rest."""
     connect_line()
     inside = [f"--server={CLOUD}", "--local=/clinic.test/", f"--host-record=modem.clinic.test,ldap.clinic.test,{HOUSE}"]
@@ -31,14 +30,7 @@ def start_name_servers(machines):
     outside = ["--local=/cloud.test/", f"--host-record=push.cloud.test,sms.cloud.test,{CLOUD}"]
     common = ["dnsmasq", "--no-daemon", "--conf-file=/dev/null", "--no-resolv", "--no-hosts", "--bind-interfaces"]
     for address, options in ((HOUSE, inside), (CLOUD, outside)):
-        subprocess.Popen([*common, f"--listen-address={address}", *options], stderr=subprocess.DEVNULL)
-
-
-def make_certificates(folder):
-    shell(f"""cd {folder}; exec 2>openssl.log; new='openssl req -x509 -newkey rsa:2048 -noenc'
-        $new -subj /CN=authority -keyout ca.key -out ca.pem
-        $new -subj /CN=services -keyout key.pem -out cert.pem -CA ca.pem -CAkey ca.key -addext basicConstraints=CA:FALSE \
-            -addext 'subjectAltName=DNS:*.clinic.test,DNS:*.cloud.test'""")
+        spawn([*common, f"--listen-address={address}", *options], folder / "dnsmasq.log")
 
 
 def start_directory(folder, numbers):
@@ -53,8 +45,8 @@ def start_directory(folder, numbers):
     for user, number in numbers.items():
         entries += f"\ndn: uid={user},{BASE}\nobjectClass: inetOrgPerson\nuid: {user}\ncn: {user}\nsn: {user}\nuserPassword: {PASSWORD}\n"
         entries += f"mobile: {number}\ntelephoneNumber: {number}\n" if number else ""
-    subprocess.run(["slapadd", "-q", "-f", folder / "slapd.conf"], input=entries, text=True, check=True)
-    process = subprocess.Popen(["slapd", "-d", "0", "-f", folder / "slapd.conf", "-h", f"ldaps://{HOUSE}"])
+    run("slapadd", "-q", "-f", folder / "slapd.conf", input=entries)
+    process = spawn(["slapd", "-d", "0", "-f", folder / "slapd.conf", "-h", f"ldaps://{HOUSE}"], folder / "slapd.log")
     return process, f"""[directory.ldap]
         kind = "openldap"
         urls = ["ldaps://ldap.clinic.test"]
@@ -65,28 +57,13 @@ def start_directory(folder, numbers):
     """
 
 
-class Gateway(http.server.ThreadingHTTPServer):
+class Gateway(Receiver):
     """Accepts text messages or push notifications, and keeps each with its time."""
 
-    request_queue_size = 512
-
     def __init__(self, folder, address, port):
-        super().__init__((address, port), Accept)
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.load_cert_chain(folder / "cert.pem", folder / "key.pem")
-        self.socket, self.received = context.wrap_socket(self.socket, server_side=True, do_handshake_on_connect=False), []
-        threading.Thread(target=self.serve_forever, daemon=True).start()
+        self.received = []
+        super().__init__(self.accept, (address, port), certificates=folder)
 
-    def handle_error(self, *_):
-        """Connections break when the line is cut."""
-
-
-class Accept(http.server.BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
-
-    def do_POST(self):
-        self.server.received.append((time.monotonic(), json.loads(self.rfile.read(int(self.headers["Content-Length"])))))
-        self.wfile.write(b'HTTP/1.1 200 OK\r\nContent-Length: 15\r\n\r\n{"rejected":[]}')
-
-    def log_message(self, *_):
-        pass
+    def accept(self, _, body):
+        self.received.append((time.monotonic(), json.loads(body)))
+        return 200, '{"rejected":[]}'

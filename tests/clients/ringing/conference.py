@@ -11,8 +11,10 @@ import sys
 import time
 from pathlib import Path
 
+from common.building import HOUSE, Machine, building, say, set_up, until
+from common.client import ALERTS
+from common.processes import shell
 from desks import SERVER, announce
-from machines import ALERTS, HOUSE, Machine, building, say, set_up, shell, until
 from parties import OWN_NUMBER, Browser, registered_node
 from phones import SECRET, start_asterisk
 from pitches import PITCHES, RECENT_WINDOWS, TonePhone

@@ -7,7 +7,8 @@ import re
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from machines import ALERTS, UNVERIFIED, Machine, building, say, set_up
+from common.building import Machine, building, say, set_up
+from common.client import ALERTS, UNVERIFIED
 from staff import alert, hire
 
 PROGRAMS, PER_PERSON = 10_000, 20
@@ -47,7 +48,7 @@ def equip(number):
     person = hire(machine, f"p{number}")
     for secret in [f"{number}-{index}" for index in range(PER_PERSON)]:
         person.call("PUT", f"{ALERTS}/desktops/{hashlib.sha256(secret.encode()).hexdigest()}", {"name": "Desk"})
-        addresses[secret] = person.address
+        addresses[secret] = person.source
 
 
 with building() as folder, ThreadPoolExecutor(8) as pool:

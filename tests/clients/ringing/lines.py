@@ -3,8 +3,10 @@
 import signal
 import socket
 import subprocess
+from select import select
 
-from machines import ALERTS, HOUSE, Machine, building, say, set_up, until
+from common.building import HOUSE, Machine, building, say, set_up, until
+from common.client import ALERTS
 from phones import Phone
 from staff import alert, answers, connect, hire, spawn
 
@@ -37,18 +39,21 @@ def test_call(number="4711"):
     return admin.call("POST", f"{ALERTS}/phone_system/test", {"number": number})["error"]
 
 
+def ask_for_options(sender, address):
+    sender.bind((address, 5099))
+    headers = f"Via: SIP/2.0/UDP {address}:5099;branch=z9hG4bK{address}\r\nFrom: <sip:a@b>;tag=1\r\nTo: <sip:c@d>\r\nCall-ID: {address}\r\nCSeq: 1 OPTIONS"
+    sender.sendto(f"OPTIONS sip:c@d SIP/2.0\r\n{headers}\r\nContent-Length: 0\r\n\r\n".encode(), (machine.address, 5070))
+
+
 def hears_only_its_system():
-    for address, expected in ((HOUSE, b"SIP/2.0 200"), ("10.77.200.1", b"")):
-        with socket.socket(type=socket.SOCK_DGRAM) as sender:
-            sender.bind((address, 5099))
-            sender.settimeout(30 if expected else 2)
-            headers = f"Via: SIP/2.0/UDP {address}:5099;branch=z9hG4bK{address}\r\nFrom: <sip:a@b>;tag=1\r\nTo: <sip:c@d>\r\nCall-ID: {address}\r\nCSeq: 1 OPTIONS"
-            sender.sendto(f"OPTIONS sip:c@d SIP/2.0\r\n{headers}\r\nContent-Length: 0\r\n\r\n".encode(), (machine.address, 5070))
-            try:
-                received = sender.recv(2000)[:11]
-            except TimeoutError:
-                received = b""
-            assert received == expected, (address, received)
+    """The stranger asks first. So when the phone system has its response, the server has dealt with both."""
+    with socket.socket(type=socket.SOCK_DGRAM) as stranger, socket.socket(type=socket.SOCK_DGRAM) as system:
+        ask_for_options(stranger, "10.77.200.1")
+        ask_for_options(system, HOUSE)
+
+        system.settimeout(30)
+        assert (response := system.recv(2000)).startswith(b"SIP/2.0 200"), response
+        assert not select([stranger], [], [], 0)[0], stranger.recv(2000)
 
 
 with building() as folder:

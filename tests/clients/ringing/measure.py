@@ -10,8 +10,9 @@ from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from common.building import HOUSE, Machine, building, say, set_up, until
+from common.client import ALERTS
 from desks import SERVER, Desk, announce
-from machines import ALERTS, HOUSE, Machine, building, say, set_up, until
 from staff import add_place, alert, connect, hire, spawn
 
 CALLS, SO_TIMESTAMP = 100, 29

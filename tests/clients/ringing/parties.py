@@ -7,8 +7,9 @@ import subprocess
 import wave
 from pathlib import Path
 
+from common.building import HOUSE, Machine, say, until
+from common.client import PASSWORD
 from desks import SERVER
-from machines import HOUSE, PASSWORD, Machine, say, until
 from phones import Phone
 from staff import spawn
 

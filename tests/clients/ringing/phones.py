@@ -8,7 +8,8 @@ import statistics
 import subprocess
 import wave
 
-from machines import HOUSE, shell
+from common.building import HOUSE
+from common.processes import shell
 from staff import spawn
 
 SECRET = "sip secret ä"

@@ -1,22 +1,19 @@
 """People, alerts and boards."""
 
-import subprocess
 import time
 
-from machines import ALERTS, CLIENT, Device
+from common import processes
+from common.building import Device
+from common.client import ALERTS
 
 
 def spawn(folder, name, command, **options):
-    with open(folder / f"{name}.log", "a") as log:
-        return subprocess.Popen(command, **{"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log, "cwd": folder, **options})
+    return processes.spawn(command, folder / f"{name}.log", **{"cwd": folder} | options)
 
 
 def hire(machine, name, extension=None):
     machine.run(f"user add {name} --password-stdin")
-    device = Device(machine).sign_in(name)
-    if extension:
-        device.call("PUT", f"{CLIENT}/profile/@{name}:clinic.test/io.alphorn.extension", {"io.alphorn.extension": extension})
-    return device
+    return Device(machine).log_in(name).set_profile(extension=extension)
 
 
 def plan(title, **further):

@@ -1,90 +1,57 @@
 """Machines with Alphorn, each in a network namespace. The script's own namespace is the building's network."""
 
 import contextlib
-import http.client
-import json
 import os
 import re
 import signal
-import ssl
-import subprocess
-import tempfile
 import time
-from pathlib import Path
 
-HOUSE, NAME, PASSWORD = "10.77.0.1", "chat.clinic.test", "correct horse battery"
-CLIENT, ALERTS = "/_matrix/client/v3", "/_alphorn/v1/alerts"
-UNVERIFIED = ssl._create_unverified_context()
+from . import waiting
+from .client import ALERTS, NOT_YET, PASSWORD, Client
+from .processes import attempt, kill, run, shell, spawn, workplace
+
+HOUSE = "10.77.0.1"
+NAME = "chat.clinic.test"
 START = time.monotonic()
-
-
-def shell(script):
-    subprocess.run(["sh", "-ec", script], check=True)
 
 
 def say(text):
     print(f"{time.monotonic() - START:4.0f} s  {text}")
 
 
-def until(what, condition, seconds=300):
-    end, error = time.monotonic() + seconds, None
-    while time.monotonic() < end:
-        try:
-            if result := condition():
-                say(what)
-                return result
-        except (OSError, http.client.HTTPException) as failure:
-            error = failure
-        time.sleep(2)
-    raise AssertionError(f"timed out: {what} ({error})")
+def until(what, probe, seconds=300):
+    return waiting.until(what, probe, seconds, pause=2, despite=NOT_YET, report=say)
 
 
 @contextlib.contextmanager
 def building():
     """Yields a folder. The ends of the logs in it are printed after a failure."""
-    assert os.getpid() == 1 and not subprocess.check_output(["ip", "route"]), "start this with ./run, which isolates it"
+    assert os.getpid() == 1 and not run("ip", "route"), "start this with ./run, which isolates it"
     for name in [name for name in os.environ if name.lower().endswith("_proxy")]:
         del os.environ[name]
-    with tempfile.TemporaryDirectory(prefix="outage-", ignore_cleanup_errors=True) as name:
-        folder = Path(name)
+
+    with workplace("building") as folder:
         (folder / "resolv.conf").write_text(f"nameserver {HOUSE}\n")
         shell(f"""mount --bind {folder}/resolv.conf /etc/resolv.conf; mkdir -p /run/netns; mount -t tmpfs netns /run/netns
             ip link set lo up; ip link add lan address 02:00:00:77:00:01 up type bridge; ip address add {HOUSE}/16 dev lan
             echo 0 >/proc/sys/net/ipv4/ip_forward; ip route add local 10.77.128.0/17 dev lo""")
-        try:
-            yield folder
-        except BaseException:
-            for log in sorted(folder.glob("*.log")):
-                print(log.name, *log.read_text().splitlines()[-25:], sep="\n  ")
-            raise
+        yield folder
 
 
-class Device:
-    """A client with its own address, because rate limits are on."""
+class Device(Client):
+    """A client with its own address, because rate limits are on. A test may give it another machine."""
 
     count = 0
 
     def __init__(self, machine, token=None):
         Device.count += 1
-        self.machine, self.token, self.address = machine, token, f"10.77.{128 + Device.count // 250}.{1 + Device.count % 250}"
+        self.machine = machine
+        self.token = token
+        self.source = f"10.77.{128 + Device.count // 250}.{1 + Device.count % 250}"
 
-    def call(self, method, path, body=None):
-        options = {"timeout": 60, "source_address": (self.address, 0), "context": UNVERIFIED}
-        with contextlib.closing(http.client.HTTPSConnection(self.machine.address, 8448, **options)) as connection:
-            headers = {"Authorization": f"Bearer {self.token}"} if self.token else {}
-            connection.request(method, path, json.dumps(body) if isinstance(body, dict) else body, headers)
-            response = connection.getresponse()
-            content = response.read()
-        if response.status != 200:
-            raise http.client.HTTPException(f"{path}: {response.status} {content}")
-        return json.loads(content) if "json" in response.getheader("Content-Type", "") else content
-
-    def sign_in(self, user, password=PASSWORD):
-        self.token = self.call("POST", f"{CLIENT}/login", {"type": "m.login.password", "user": user, "password": password})["access_token"]
-        return self
-
-    def write(self, room, text="hello"):
-        return self.call("PUT", f"{CLIENT}/rooms/{room}/send/m.room.message/{time.time_ns()}", {"msgtype": "m.text", "body": text})["event_id"]
+    @property
+    def url(self):
+        return f"https://{self.machine.address}:8448"
 
     def alert(self, title):
         step = {"audience": [{"kind": "everybody"}], "sms": True, "wait_seconds": 3600}
@@ -112,9 +79,9 @@ class Machine:
         return ["ip", "netns", "exec", self.name, os.environ["ALPHORN_BIN"], "--config", self.config, *words.split()]
 
     def run(self, words, check=True):
-        result = subprocess.run(self.command(words), input=PASSWORD, text=True, capture_output=True, timeout=600, env=self.environment)
-        assert not (check and result.returncode), f"{words}: {result.stderr}"
-        return result.stdout + result.stderr
+        done = attempt(*self.command(words), input=PASSWORD, timeout=600, env=self.environment)
+        assert not (check and done.returncode), f"{words}: {done.stderr}"
+        return done.stdout + done.stderr
 
     def start(self):
         """Like systemd, it starts a program again that ends before the machine is ready."""
@@ -123,18 +90,14 @@ class Machine:
         def is_ready():
             for words in programs:
                 if words not in self.processes or self.processes[words].poll() is not None:
-                    with open(f"{self.disk} {words}.log", "a") as log:
-                        options = {"stdout": log, "stderr": log, "env": self.environment, "start_new_session": True}
-                        self.processes[words] = subprocess.Popen(self.command(words), **options)
-            return Device(self).call("GET", "/ready") is not None
+                    self.processes[words] = spawn(self.command(words), f"{self.disk} {words}.log", env=self.environment)
+            return Device(self).responds("/ready")
 
         until(f"{self.name} is ready", is_ready)
 
     def stop(self, how=signal.SIGTERM):
         for process in self.processes.values():
-            if process.poll() is None:
-                os.killpg(process.pid, how)
-            process.wait(120)
+            kill(process, how)
         self.processes = {}
 
     def any_can_fail(self):
@@ -153,4 +116,4 @@ def set_up(first, *others):
             machine.run(f"cluster join {first.address} --token {token}")
             machine.start()
         until("any machine can fail", first.any_can_fail)
-    return until("the administrator signs in", lambda: Device(first).sign_in("admin"))
+    return until("the administrator signs in", lambda: Device(first).log_in("admin"))
