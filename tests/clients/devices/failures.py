@@ -2,10 +2,11 @@
 
 import getpass
 import os
-import time
 
-from harness import free_port, until
-from house import ALERTS, TIMEOUT_S, House, wait_for_port
+from common import waiting
+from common.client import ALERTS
+from common.processes import free_port
+from house import TIMEOUT_S, House, until, wait_for_port
 
 POLL_INTERVAL_S = 0.5
 
@@ -14,7 +15,7 @@ class Scenarios:
     """A system adds `start(has_own_words)` and `set_failed(is_failed)`."""
 
     def open_alerts(self):
-        return {alert["id"] for alert in self.server.call(ALERTS)["alerts"]}
+        return {alert["id"] for alert in self.server.call("GET", ALERTS)["alerts"]}
 
     def change(self, is_failed, outcome):
         """Returns the id of the message that the system sends."""
@@ -27,11 +28,9 @@ class Scenarios:
 
     def expect_alert(self, is_failed=True):
         """Returns the message and its alert. A source's fourth alert waits for a minute."""
-        before, deadline = self.open_alerts(), time.monotonic() + TIMEOUT_S
+        before = self.open_alerts()
         message = self.change(is_failed, "raised")
-        while not (new := self.open_alerts() - before):
-            self.assertLess(time.monotonic(), deadline, "no alert")
-            time.sleep(POLL_INTERVAL_S)
+        new = waiting.until("the alert", lambda: self.open_alerts() - before, TIMEOUT_S, POLL_INTERVAL_S)
         return message, new.pop()
 
     def fail_recover_fail(self):

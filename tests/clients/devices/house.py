@@ -1,26 +1,24 @@
 """Gives each test a server with an open mail port and one source."""
 
 import re
-import socket
-import subprocess
 import tempfile
 import unittest
+from functools import partial
 from pathlib import Path
 
-from harness import Server, free_port, until
+from common import waiting
+from common.client import ALERTS, NOT_YET
+from common.processes import free_port, is_listening, kill_all, spawn, stop
+from common.servers import Server
 
-ALERTS = "/_alphorn/v1/alerts"
 SOURCE = f"{ALERTS}/sources/device"
 TIMEOUT_S = 120
 
-
-def stop(process):
-    process.terminate()
-    process.wait(TIMEOUT_S)
+until = partial(waiting.until, seconds=30, despite=NOT_YET)
 
 
 def wait_for_port(port):
-    until(f"port {port}", lambda: socket.create_connection(("127.0.0.1", port)).close() is None)
+    until(f"port {port}", lambda: is_listening(port))
 
 
 class House(unittest.TestCase):
@@ -28,16 +26,16 @@ class House(unittest.TestCase):
 
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.server, self.port = Server(self.folder), free_port()
-        self.server.program[0] = self.first_program or self.server.program[0]
-        self.server.start()
-        self.addCleanup(lambda: stop(self.server.process))
-        self.server.sign_in()
+        self.addCleanup(kill_all, self.folder)
+        self.server = Server(self.folder, "data", "server_name = 'localhost'")
+        self.server.program = self.first_program or self.server.program
+        self.server.start().sign_in()
+        self.port = free_port()
 
         self.alphorn("alert roles anna --sender critical --officer --planner")
         step = {"audience": [{"kind": "everybody"}], "wait_seconds": 600}
         template = {"severity": "critical", "title": "{what}", "answers": ["Seen"], "lifetime_seconds": 3600}
-        self.server.call(f"{ALERTS}/templates/t", {**template, "steps": [step]}, "PUT")
+        self.server.call("PUT", f"{ALERTS}/templates/t", {**template, "steps": [step]})
         saved = self.alphorn("source save device --template t --format email --from anna")
         self.address = re.search("E-mail: +(.*)", saved)[1]
 
@@ -45,12 +43,11 @@ class House(unittest.TestCase):
         wait_for_port(self.port)
 
     def alphorn(self, arguments):
-        return subprocess.check_output([*self.server.program, *arguments.split()], text=True)
+        return self.server.output(*arguments.split())
 
     def restart(self):
-        stop(self.server.process)
+        self.server.stop()
         self.server.start()
-        self.server.wait_ready()
         wait_for_port(self.port)
 
     def write(self, name, text):
@@ -61,8 +58,8 @@ class House(unittest.TestCase):
         return draft.replace(self.folder / name)
 
     def spawn(self, *command, **options):
-        self.addCleanup(stop, subprocess.Popen(command, stdout=subprocess.DEVNULL, **options))
+        self.addCleanup(stop, spawn(command, self.folder / "devices.log", stderr=None, **options))
 
     def inbox(self):
         """Returns the messages of the source, newest first."""
-        return self.server.call(f"{SOURCE}/inbox")["messages"]
+        return self.server.call("GET", f"{SOURCE}/inbox")["messages"]

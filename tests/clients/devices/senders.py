@@ -8,8 +8,8 @@ import subprocess
 import time
 import unittest
 
-from harness import until
-from house import ALERTS, SOURCE, TIMEOUT_S, House
+from common.client import ALERTS
+from house import SOURCE, TIMEOUT_S, House, until
 
 PASSWORD = "never-to-be-shown"
 BYTE_PAUSE_S = 0.05
@@ -35,10 +35,10 @@ class Sending(House):
         return result.returncode == 0
 
     def has_stored(self, subject):
-        return subject in str(self.server.call(f"{SOURCE}/history"))
+        return subject in str(self.server.call("GET", f"{SOURCE}/history"))
 
     def expect_report(self, words):
-        until(words, lambda: words in str(self.server.call(f"{ALERTS}/mail_intake")["failures"]))
+        until(words, lambda: words in str(self.server.call("GET", f"{ALERTS}/mail_intake")["failures"]))
 
     def connect(self, host):
         line = socket.create_connection(("127.0.0.1", self.port), TIMEOUT_S, (f"127.0.0.{host}", 0))
@@ -58,7 +58,7 @@ class NewPort(Sending):
                 for command in (f"{program} {sign_in}", f"{program} {encrypted} {sign_in}"):
                     with self.subTest(command):
                         self.assertTrue(self.delivers(command))
-        self.assertIsNone(self.server.call(f"{ALERTS}/mail_intake")["refused"])
+        self.assertIsNone(self.server.call("GET", f"{ALERTS}/mail_intake")["refused"])
 
     def test_smtplib_verifies_the_certificate_and_signs_in(self):
         with smtplib.SMTP("localhost", self.port, "ups", TIMEOUT_S) as line:
@@ -105,7 +105,7 @@ class UpgradedPort(Sending):
 
     def test_earlier_senders_lose_nothing_and_new_ones_get_tls(self):
         self.assertTrue(self.delivers("curl --ssl"))
-        self.server.program[0] = os.environ["ALPHORN_BIN"]
+        self.server.program = os.environ["ALPHORN_BIN"]
         self.restart()
         self.assertTrue(self.delivers("curl --ssl"))
         self.assertEqual([self.delivers("swaks --tls") for _ in range(3)], [False, False, True])

@@ -1,30 +1,16 @@
 """Three nodes are killed in turn while hooks are in use. Each request must have one effect."""
 
 import json
-import os
-import subprocess
-import tempfile
 import time
-from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
-from urllib.parse import parse_qs, unquote
+from urllib.parse import parse_qs
 
-from harness import INTEGRATIONS, Server, free_port, receive, send, until
-from report import ensure
-
-
-def start_nodes(folder, nats_port):
-    nodes = []
-    for number in [1, 2, 3]:
-        (folder / str(number)).mkdir()
-        cluster = (
-            f"[cluster]\nnats = ['nats://127.0.0.1:{nats_port}']\nname = 'alphorn'\nnode = {number}\n"
-            "secret = 'the secret of a cluster for tests only'\n"
-        )
-        nodes.append(Server(folder / str(number), cluster))
-    init = [*nodes[0].program, "cluster", "init", "--replicas", "1"]
-    until("the log", lambda: subprocess.run(init, stdout=subprocess.DEVNULL).returncode == 0)
-    return nodes
+from common.client import fetch
+from common.processes import workplace
+from common.receivers import Receiver
+from common.report import ensure
+from common.servers import Nats, nodes_of, start_nodes
+from common.waiting import on_all
+from harness import INTEGRATIONS, SETTINGS, Server, until
 
 
 def drill(nodes):
@@ -35,23 +21,21 @@ def drill(nodes):
         return 200, ""
 
     def command(_, body):
-        commands.append(parse_qs(body)["text"][0])
+        commands.append(parse_qs(body.decode())["text"][0])
         return 200, ""
 
     nodes[0].sign_in()
     for node in nodes:
-        node.token = nodes[0].token
-    room, _ = nodes[0].hook("outgoing", receive(ticket), trigger="ticket")
-    nodes[0].hook("command", receive(command))
-    incoming = {"room_id": unquote(room), "settings": {"kind": "incoming", "name": "Monitor"}}
-    path = nodes[0].call(f"{INTEGRATIONS}/hooks", incoming)["url"].removeprefix(nodes[0].url)
+        node.use(nodes[0])
+    room, _ = nodes[0].hook("outgoing", Receiver(ticket).url, trigger="ticket")
+    nodes[0].hook("command", Receiver(command).url)
+    incoming = {"room_id": room, "settings": {"kind": "incoming", "name": "Monitor"}}
+    path = nodes[0].call("POST", f"{INTEGRATIONS}/hooks", incoming)["url"].removeprefix(nodes[0].url)
     for index, victim in enumerate(nodes):
         alerts = [{"labels": {"alertname": f"outage {index}"}, "startsAt": index}]
         for body in [{"text": f"message {index}"}, {"groupKey": "a", "status": "firing", "alerts": alerts}]:
-            with ThreadPoolExecutor() as pool:
-                list(pool.map(lambda node: send(node.url + path, body, {"Idempotency-Key": index}), nodes))
-        victim.process.kill()
-        victim.process.wait()
+            on_all(nodes, lambda node: fetch("POST", node.url + path, body, {"Idempotency-Key": index}))
+        victim.kill()
         survivor, killed_at = nodes[(index + 1) % len(nodes)], time.monotonic()
         survivor.say(room, f"ticket {index}")
         survivor.say(room, f"!beds {index}")
@@ -60,28 +44,9 @@ def drill(nodes):
         expected += [f"message {index}", f"🔥 Firing (1)\n🔥 outage {index}", f"ticket {index}", f"!beds {index}"]
         ensure(survivor.texts(room) == expected, survivor.texts(room))
         victim.start()
-        victim.wait_ready()
     ensure(commands == ["0", "1", "2"] and tickets == sorted(tickets), (commands, tickets))
     print(f"passed: {len(tickets) - len(nodes)} requests of the outgoing hook were repeated")
 
 
-def main():
-    with tempfile.TemporaryDirectory() as name:
-        folder, port, nodes = Path(name), free_port(), []
-        jetstream = {"store_dir": name, "sync_interval": "always", "max_file_store": 1 << 40}
-        config = {"listen": f"127.0.0.1:{port}", "max_payload": 8 << 20, "jetstream": jetstream}
-        (folder / "nats.conf").write_text(json.dumps(config, indent=1))
-        nats = subprocess.Popen([os.environ["ALPHORN_NATS_SERVER"], "-c", folder / "nats.conf"], stderr=subprocess.DEVNULL)
-        try:
-            nodes = start_nodes(folder, port)
-            for node in nodes:
-                node.start()
-                node.wait_ready()
-            drill(nodes)
-        finally:
-            for process in [*(node.process for node in nodes if node.process), nats]:
-                process.kill()
-                process.wait()
-
-
-main()
+with workplace("hooks") as folder:
+    drill(start_nodes(nodes_of(folder, Nats(folder), settings=SETTINGS, kind=Server)))

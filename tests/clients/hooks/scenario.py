@@ -4,21 +4,24 @@ import asyncio
 import hashlib
 import hmac
 import json
-import subprocess
 import sys
-import tempfile
 from datetime import datetime, timezone
 from pathlib import Path
 
 import apprise
-from harness import INTEGRATIONS, Server, free_port, receive, send, until
-from report import Report, ensure
+from common.client import fetch
+from common.processes import free_port, spawn, stop, workplace
+from common.receivers import Receiver
+from common.report import Report, ensure
+from harness import INTEGRATIONS, SETTINGS, Server, until
 from slack_bolt import App, BoltRequest
 from slack_bolt.authorization import AuthorizeResult
 from slack_sdk.models.attachments import Attachment, AttachmentField
 from slack_sdk.models.blocks import HeaderBlock, SectionBlock
 from slack_sdk.webhook import WebhookClient
 from standardwebhooks import Webhook
+
+JSON = {"Content-Type": "application/json"}
 
 
 def slack_sdk_posts_blocks_and_attachments(server):
@@ -40,15 +43,15 @@ def apprise_posts_as_to_mattermost_slack_and_teams(server):
 
     # Apprise insists on the hosts of Slack and Microsoft, so its requests are passed on.
     def forward(_, body):
-        return 200, send(hook["url"], body.encode()).decode()
+        return 200, fetch("POST", hook["url"], body, JSON).decode()
 
-    relay = receive(forward)
+    relay = Receiver(forward).url
     for target in ["slack://T1/B1/token", "slack://T1/B1/token?blocks=yes"]:
         sender = apprise.Apprise.instantiate(target)
         sender.webhook_url = relay
         ensure(sender.notify(title="Slack", body="Hello"), f"{target} was refused")
     teams = apprise.Apprise.instantiate("workflow://example.org/id/signature")
-    send(hook["url"], teams.gen_payload(title="Teams", body="Hello"))
+    fetch("POST", hook["url"], teams.gen_payload(title="Teams", body="Hello"))
     texts = server.texts(room)
     for text, title in zip(texts, ["Mattermost", "Slack", "Slack", "Teams"], strict=True):
         ensure(title in text and "Hello" in text, texts)
@@ -56,7 +59,7 @@ def apprise_posts_as_to_mattermost_slack_and_teams(server):
 
 def alertmanager_has_one_message_edited_until_it_is_resolved(server):
     (room, hook), (slack_room, slack_hook) = server.hook("incoming"), server.hook("incoming")
-    config, address = server.folder / "alertmanager.yml", f"127.0.0.1:{free_port()}"
+    config, address = folder / "alertmanager.yml", f"127.0.0.1:{free_port()}"
     route = {"receiver": "a", "group_by": ["alertname"], "group_wait": "1s", "group_interval": "1s"}
     receiver = {
         "name": "a",
@@ -64,14 +67,14 @@ def alertmanager_has_one_message_edited_until_it_is_resolved(server):
         "slack_configs": [{"api_url": slack_hook["url"], "channel": "#it"}],
     }
     config.write_text(json.dumps({"route": route, "receivers": [receiver]}))
-    options = [f"--config.file={config}", f"--storage.path={server.folder}", f"--web.listen-address={address}"]
-    process = subprocess.Popen(["prometheus-alertmanager", *options, "--cluster.listen-address=", "--log.level=error"])
+    options = [f"--config.file={config}", f"--storage.path={folder}", f"--web.listen-address={address}"]
+    process = spawn(["prometheus-alertmanager", *options, "--cluster.listen-address=", "--log.level=error"], folder / "alertmanager.log")
     try:
-        until("Alertmanager", lambda: send(f"http://{address}/-/ready"))
+        until("Alertmanager", lambda: fetch("GET", f"http://{address}/-/ready"))
 
         def report(instances, count, **fields):
             alerts = [{"labels": {"alertname": "DiskFull", "instance": name}, **fields} for name in instances]
-            send(f"http://{address}/api/v2/alerts", alerts)
+            fetch("POST", f"http://{address}/api/v2/alerts", alerts)
             until(f"{count} events", lambda: len(server.messages(room)) == count)
 
         started = datetime.now(timezone.utc).isoformat()
@@ -80,8 +83,7 @@ def alertmanager_has_one_message_edited_until_it_is_resolved(server):
         report(["db1", "db2"], 3, startsAt=started, endsAt=datetime.now(timezone.utc).isoformat())
         report(["db1"], 4)
     finally:
-        process.terminate()
-        process.wait()
+        stop(process)
     first, *later = server.messages(room)
     edited = [event["content"].get("m.relates_to", {}).get("event_id") for event in later]
     ensure(edited == [first["event_id"], first["event_id"], None], edited)
@@ -96,7 +98,7 @@ def all_recorded_payloads_of_github_are_accepted(server):
         body = json.dumps(example).encode()
         signature = hmac.new(hook["signing_secret"].encode(), body, hashlib.sha256).hexdigest()
         headers = {"X-GitHub-Event": name, "X-GitHub-Delivery": number, "X-Hub-Signature-256": f"sha256={signature}"}
-        send(hook["url"], body, headers)
+        fetch("POST", hook["url"], body, JSON | headers)
     texts = server.texts(room)
     print(f"# {len(examples)} payloads, {len(texts)} messages")
     for expected in ["opened pull request #2", "commented on issue #1", "pushed 1 commit to master", "published release"]:
@@ -107,11 +109,11 @@ def standardwebhooks_verifies_with_both_secrets_during_a_replacement(server):
     requests = []
 
     def handle(headers, body):
-        requests.append((body, headers))
+        requests.append((body, dict(headers)))
         return 204, ""
 
-    room, first = server.hook("outgoing", receive(handle))
-    second = server.call(f"{INTEGRATIONS}/hooks/{first['id']}/secrets", {"overlap_hours": 1})
+    room, first = server.hook("outgoing", Receiver(handle).url)
+    second = server.call("POST", f"{INTEGRATIONS}/hooks/{first['id']}/secrets", {"overlap_hours": 1})
     server.say(room, "Grüezi")
     until("the request", lambda: requests)
     for secrets in [first, second]:
@@ -122,7 +124,7 @@ def bolt_runs_a_slash_command(server):
     apps = []
 
     def handle(headers, body):
-        response = apps[-1].dispatch(BoltRequest(body=body, headers=headers))
+        response = apps[-1].dispatch(BoltRequest(body=body.decode(), headers=dict(headers)))
         return response.status, response.body
 
     def start(secret):
@@ -135,12 +137,12 @@ def bolt_runs_a_slash_command(server):
 
         apps.append(app)
 
-    room, hook = server.hook("command", receive(handle))
+    room, hook = server.hook("command", Receiver(handle).url)
     path, call = f"{INTEGRATIONS}/rooms/{room}/commands", {"name": "beds", "text": "Süd & Ost"}
     start("another secret")
-    ensure("401" in server.call(path, call)["error"], "Bolt accepted a wrong signature")
+    ensure("401" in server.call("POST", path, call)["error"], "Bolt accepted a wrong signature")
     start(hook["signing_secret"])
-    result = server.call(path, call)
+    result = server.call("POST", path, call)
     ensure(result["response"]["body"] == "Counting for anna", result)
     until("the later response", lambda: "anna: /beds\n3 free on Süd & Ost" in server.texts(room))
     server.say(room, "!beds Nord")
@@ -157,19 +159,13 @@ STEPS = [
 ]
 
 
-async def main():
+async def run_steps(server):
     report = Report()
-    with tempfile.TemporaryDirectory() as folder:
-        server = Server(Path(folder))
-        server.start()
-        try:
-            server.sign_in()
-            for step in STEPS:
-                await report.check(step.__name__.replace("_", " "), asyncio.to_thread(step, server))
-        finally:
-            server.process.terminate()
-            server.process.wait()
+    for step in STEPS:
+        await report.check(step.__name__.replace("_", " "), asyncio.to_thread(step, server))
     return report.finish()
 
 
-sys.exit(0 if asyncio.run(main()) else 1)
+with workplace("hooks") as folder:
+    if not asyncio.run(run_steps(Server(folder, settings=SETTINGS).start().sign_in())):
+        sys.exit(1)

@@ -6,8 +6,7 @@ import os
 import random
 import re
 
-from harness import until
-from host import folder, server, shell
+from host import folder, server, shell, until
 
 MEETINGS = "/_alphorn/v1/meetings"
 chance, events, monday = random.Random(int(os.environ.get("SEED", 1))), {}, dt.date(2035, 3, 5)
@@ -20,7 +19,7 @@ chance, events, monday = random.Random(int(os.environ.get("SEED", 1))), {}, dt.d
 
 def shown():
     """khal reads no e-mails, so this does what RFC 5546 asks of a mail program: a series replaces everything, and a date only itself."""
-    until("the e-mails", lambda: not server.call(path)["unsent"] and not shell("find /var/spool/postfix/incoming /var/spool/postfix/active -type f"))
+    until("the e-mails", lambda: not server.call("GET", path)["unsent"] and not shell("find /var/spool/postfix/incoming /var/spool/postfix/active -type f"))
     for file in sorted(folder.glob("inbox/new/*"), key=lambda file: b"RECURRENCE-ID" in calendar_in(file)):
         start, event = re.match("(.*?)(BEGIN:VEVENT.*END:VEVENT\r\n)", calendar_in(file).decode(), re.S).groups()
         date = re.search("RECURRENCE-ID.*", event)
@@ -45,7 +44,7 @@ def series(hour):
 
 hour, meeting = 9, {"title": "Round", "invitees": ["ada@guest.test"]}
 meeting["schedule"], dates = series(hour)
-path = f"{MEETINGS}/" + server.call(MEETINGS, {**meeting, "transaction_id": "1"})["meeting"]["id"]
+path = f"{MEETINGS}/" + server.call("POST", MEETINGS, {**meeting, "transaction_id": "1"})["meeting"]["id"]
 for step in range(25):
     found, intended = shown(), sorted(filter(None, dates.values()))
     assert found == intended, f"step {step}: {found} instead of {intended}, from {events}"
@@ -53,12 +52,12 @@ for step in range(25):
     if kind in ("move", "cancel", "restore"):
         day = chance.choice(list(dates))
         dates[day] = {"move": f"{day + dt.timedelta(days=chance.randint(-3, 3))}T18:30", "cancel": None, "restore": f"{day}T{hour:02}:00"}[kind]
-        server.call(f"{path}/dates", {"day": str(day), "start": dates[day]}, "PUT")
+        server.call("PUT", f"{path}/dates", {"day": str(day), "start": dates[day]})
         continue
     if kind != "title":
         hour = 8 + (hour + 1) % 8
         meeting["schedule"], dates = series(hour) if kind == "time" else (None, {})
-    server.call(path, {**meeting, "title": f"Round {step}"}, "PUT")
-server.call(path, method="DELETE")
+    server.call("PUT", path, {**meeting, "title": f"Round {step}"})
+server.call("DELETE", path)
 assert shown() == []
 print("khal agrees after 26 changes")

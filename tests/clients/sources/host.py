@@ -1,16 +1,15 @@
 """A server and Postfix, which leave nothing outside their namespaces."""
 
-import subprocess
+from functools import partial
 from pathlib import Path
 
-from harness import Server
+from common import processes, waiting
+from common.client import NOT_YET
+from common.servers import Server
 
 folder = Path("/mnt")
-
-
-def shell(script):
-    return subprocess.run(["sh", "-ec", script], cwd=folder, check=True, stdout=subprocess.PIPE, text=True).stdout
-
+shell = partial(processes.shell, cwd=folder)
+until = partial(waiting.until, seconds=30, despite=NOT_YET)
 
 shell("ip link set lo up; for d in /mnt /etc/postfix /var/spool/postfix /var/lib/postfix; do mount -t tmpfs -o mode=755 none $d; done; chmod 777 /mnt")
 Path("/etc/postfix/main.cf").write_text("""compatibility_level = 3.6
@@ -30,14 +29,12 @@ maillog_file_prefixes = /mnt
 """)
 shell("""cp /usr/share/postfix/master.cf.dist /etc/postfix/master.cf; postconf -F '*/*/chroot=n'; touch /etc/postfix/dynamicmaps.cf
     cd /var/spool/postfix; mkdir pid; install -d -o postfix active bounce corrupt defer deferred flush hold incoming private trace /var/lib/postfix
-    install -d -o postfix -g postdrop -m 730 maildrop public; /usr/lib/postfix/sbin/master -w >/dev/null""")
-server = Server(folder)
-with (folder / "alphorn.toml").open() as file:
-    settings = file.read().replace("calls.enabled = false\n", "")
-(folder / "alphorn.toml").write_text(settings + "[email]\nserver = '127.0.0.1'\nport = 25\nencryption = 'none'\nsender = 'chat@clinic.test'\n")
-server.start()
-server.sign_in()
+    install -d -o postfix -g postdrop -m 730 maildrop public; /usr/lib/postfix/sbin/master -w >/dev/null 2>&1""")
+server = Server(folder, settings="""server_name = "localhost"
+calls.enabled = true
+email = { server = "127.0.0.1", port = 25, encryption = "none", sender = "chat@clinic.test" }""")
+server.start().sign_in()
 
 
 def alphorn(arguments):
-    return subprocess.check_output([*server.program, *arguments.split()], text=True)
+    return server.output(*arguments.split())

@@ -2,12 +2,10 @@
 
 import json
 import re
-import subprocess
 
-from harness import send, until
-from host import alphorn, folder, server, shell
-
-ALERTS = "/_alphorn/v1/alerts"
+from common import processes
+from common.client import ALERTS, fetch
+from host import alphorn, folder, server, shell, until
 
 
 def source(name, kind):
@@ -17,12 +15,12 @@ def source(name, kind):
 
 
 def open_alerts(name):
-    return [one for one in server.call(ALERTS)["alerts"] if one["sender"]["user_id"] == f"source:{name}"]
+    return [one for one in server.call("GET", ALERTS)["alerts"] if one["sender"]["user_id"] == f"source:{name}"]
 
 
 def expect(name, *words):
     [alert] = until(f"the alert of {name}", lambda: open_alerts(name))
-    signal = server.call(f"{ALERTS}/{alert['id']}/signals")["signals"][0]["signal"]
+    signal = server.call("GET", f"{ALERTS}/{alert['id']}/signals")["signals"][0]["signal"]
     text = f"{signal['title']}\n{signal['text']}"
     print(f"{name}: {text!r}")
     assert all(word in text for word in words) and "Unknown format" not in text and "Labels" not in text
@@ -30,11 +28,11 @@ def expect(name, *words):
 
 def expect_end(name):
     until(f"the recovery of {name}", lambda: not open_alerts(name))
-    assert len(server.call(f"{ALERTS}/sources/{name}/history")["signals"]) == 1
+    assert len(server.call("GET", f"{ALERTS}/sources/{name}/history")["signals"]) == 1
 
 
 def spawn(command):
-    return subprocess.Popen(command.split(), cwd=folder, stdout=subprocess.DEVNULL)
+    return processes.spawn(command.split(), folder / "systems.log", cwd=folder, stderr=None)
 
 
 def fridge():
@@ -55,7 +53,7 @@ def alertmanager():
     }
     (folder / "am.yml").write_text(json.dumps({"route": {"receiver": "all", "group_wait": "0s", "group_interval": "1s"}, "receivers": [receiver]}))
     spawn("prometheus-alertmanager --config.file am.yml --storage.path am --cluster.listen-address= --log.level warn")
-    until("Alertmanager", lambda: send("http://127.0.0.1:9093/-/ready"))
+    until("Alertmanager", lambda: fetch("GET", "http://127.0.0.1:9093/-/ready"))
     shell("amtool --alertmanager.url http://127.0.0.1:9093 alert add DiskFull host=db1 --annotation 'summary=Disk at 97%'")
     for name in forms:
         expect(name, "Disk", "db1", "" if name == "slack" else "97%")
@@ -106,6 +104,6 @@ def nagios():
 alphorn("alert roles anna --sender critical --officer --planner")
 alphorn("source mail --allow 127.0.0.1")
 step = {"audience": [{"kind": "everybody"}], "wait_seconds": 600}
-server.call(f"{ALERTS}/templates/t", {"severity": "critical", "title": "{what}", "answers": ["Seen"], "lifetime_seconds": 3600, "steps": [step]}, "PUT")
+server.call("PUT", f"{ALERTS}/templates/t", {"severity": "critical", "title": "{what}", "answers": ["Seen"], "lifetime_seconds": 3600, "steps": [step]})
 for system in (fridge, alertmanager, icinga, nagios):
     system()
