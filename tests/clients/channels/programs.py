@@ -1,16 +1,17 @@
 """Two networks, and the programs in them. From the inner one, only the proxy and the mail server can be reached."""
 
 import json
-import os
 import re
-import socket
-import ssl
 import subprocess
-import threading
-import time
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from functools import partial
 from pathlib import Path
 from urllib.parse import unquote_to_bytes
+
+from common import waiting
+from common.client import NOT_YET
+from common.processes import is_listening, shell, spawn
+from common.receivers import Receiver, make_certificates
+from common.servers import Server
 
 OUTER, INNER = "192.0.2.1", "192.0.2.2"
 BASE_URL = "http://chat.example.test:8008"
@@ -18,28 +19,14 @@ TOKEN = "a-callback-token-for-tests"
 MAILS_PER_WINDOW = 5
 FOLDER = Path("/mnt")
 
-
-def until(description, probe, timeout_s=90):
-    deadline = time.monotonic() + timeout_s
-    while time.monotonic() < deadline:
-        try:
-            if value := probe():
-                return value
-        except OSError:
-            pass
-        time.sleep(0.1)
-    raise AssertionError(f"waited {timeout_s} s for {description}")
-
-
-def run(command):
-    subprocess.run(command, shell=True, check=True, cwd=FOLDER, capture_output=True)
+until = partial(waiting.until, seconds=90, despite=NOT_YET)
+run = partial(shell, cwd=FOLDER)
 
 
 def start(name, *command, port=None):
-    with open(FOLDER / f"{name}.log", "ab") as log:
-        process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=log, stderr=log, cwd=FOLDER)
+    process = spawn(command, FOLDER / f"{name}.log", stdin=subprocess.PIPE, cwd=FOLDER)
     if port:
-        until(name, lambda: socket.create_connection(port, 1).close() or True)
+        until(name, lambda: is_listening(*reversed(port)))
     return process
 
 
@@ -59,12 +46,7 @@ def create_networks():
     run("ip -n inner link set inner up && ip -n inner link set lo up")
     names = f"127.0.0.1 localhost sms.example.test push.example.test\n{OUTER} mail.example.test\n{INNER} chat.example.test"
     run(f"mount --bind {write('hosts', names)} /etc/hosts")
-    new = "openssl req -x509 -newkey rsa:2048 -nodes -days 2"
-    run(f"{new} -subj /CN=Hospital -keyout ca.key -out ca.pem")
-    run(
-        f"{new} -subj /CN=services -CA ca.pem -CAkey ca.key -keyout key.pem -out cert.pem -addext basicConstraints=CA:FALSE "
-        "-addext subjectAltName=DNS:mail.example.test,DNS:push.example.test"
-    )
+    make_certificates(FOLDER, "DNS:mail.example.test,DNS:push.example.test")
 
 
 def start_tinyproxy():
@@ -166,35 +148,19 @@ def start_push_gateway():
     """A gateway with a certificate of the organisation. Returns the list to which it adds notifications."""
     received = []
 
-    class Handler(BaseHTTPRequestHandler):
-        def do_POST(self):
-            received.append(json.loads(self.rfile.read(int(self.headers["Content-Length"])))["notification"])
-            self.send_response(200)
-            self.send_header("Content-Length", "2")
-            self.end_headers()
-            self.wfile.write(b"{}")
+    def accept(_, body):
+        received.append(json.loads(body)["notification"])
+        return 200, "{}"
 
-        def log_message(self, *_):
-            pass
-
-    server, tls = ThreadingHTTPServer(("127.0.0.1", 443), Handler), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    tls.load_cert_chain(FOLDER / "cert.pem", FOLDER / "key.pem")
-    server.socket = tls.wrap_socket(server.socket, server_side=True)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
+    Receiver(accept, ("127.0.0.1", 443), certificates=FOLDER)
     return received
 
 
-def alphorn(*arguments):
-    return ["ip", "netns", "exec", "inner", os.environ["ALPHORN_BIN"], *arguments, "--config", f"{FOLDER}/alphorn.toml"]
-
-
 def start_alphorn():
-    config = f"""server_name = "example.test"
+    settings = f"""server_name = "example.test"
     public_base_url = "{BASE_URL}"
-    data_dir = "{FOLDER}/data"
-    listeners = [{{ address = "{INNER}:8008", tls = false }}]
     registration.mode = "open"
-    limits.rate_limits = false
+    calls.enabled = true
     [egress]
     proxy = "http://alphorn:secret@{OUTER}:3128"
     proxy_resolves = ["push.example.test"]
@@ -213,5 +179,6 @@ def start_alphorn():
     sender = "5000"
     callback_token = "{TOKEN}"
     """
-    write("alphorn.toml", config)
-    start("alphorn", *alphorn("serve"), port=(INNER, 8008))
+    server = Server(FOLDER, settings=settings, host=INNER, port=8008)
+    server.prefix = ["ip", "netns", "exec", "inner"]
+    return server.start(seconds=90)

@@ -1,36 +1,20 @@
 """Alerts reach phones and mailboxes through programs that others wrote, and replies come back. Start it with `run`."""
 
-import json
 import re
-import subprocess
-import urllib.request
 import uuid
 from urllib.parse import quote
 
 import programs
-from programs import BASE_URL, alphorn, log, until
+from common.client import ALERTS, Client
+from common.processes import attempt, end_of
+from programs import BASE_URL, log, until
 
-ALERTS = "/_alphorn/v1/alerts"
-CLIENT = "/_matrix/client/v3"
 PEOPLE = 20
 LONG_TEXT = "Bitte räumen Sie die Station über das südliche Treppenhaus. " * 9 + "Danke."
-opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-
-
-def call(token, method, path, body=None):
-    data = None if body is None else json.dumps(body).encode()
-    headers = {"Authorization": f"Bearer {token}"} if token else {}
-    with opener.open(urllib.request.Request(BASE_URL + path, data, headers, method=method)) as response:
-        return json.load(response)
 
 
 def register(name, **profile):
-    body = {"username": name, "password": "anna-in-the-alps", "auth": {"type": "m.login.dummy"}}
-    account = call(None, "POST", f"{CLIENT}/register", body)
-    for field, value in profile.items():
-        key = f"io.alphorn.{field}"
-        call(account["access_token"], "PUT", f"{CLIENT}/profile/{account['user_id']}/{key}", {key: value})
-    return account["access_token"]
+    return Client(BASE_URL).register(name).set_profile(**profile)
 
 
 def number(index):
@@ -42,26 +26,26 @@ class Scenario:
         programs.create_networks()
         self.proxy, self.kannel, self.pushes = programs.start_tinyproxy(), programs.Kannel(), programs.start_push_gateway()
         programs.start_postfix()
-        programs.start_alphorn()
+        self.server = programs.start_alphorn()
         self.officer = register("officer")
         self.nurses = [
             register(f"nurse{index}", department="Ward", phone=f"079 555 {index:04}", email=f"nurse{index}@example.test")
             for index in range(PEOPLE)
         ]
-        subprocess.run(alphorn("alert", "roles", "officer", "--sender", "critical", "--officer"), check=True, capture_output=True)
+        self.server.output("alert", "roles", "officer", "--sender", "critical", "--officer")
 
     def alert(self, title, index=None, text="", **channels):
         target = {"kind": "department", "id": "Ward"} if index is None else {"kind": "person", "id": f"@nurse{index}:example.test"}
         steps = [{"audience": [target], "wait_seconds": 3600, **channels}]
         plan = {"severity": "urgent", "title": title, "text": text, "answers": ["Komme", "Kann nicht"], "steps": steps}
         body = {"transaction_id": uuid.uuid4().hex, "plan": {**plan, "lifetime_seconds": 7200}}
-        return f"{ALERTS}/{call(self.officer, 'POST', ALERTS, body)['id']}"
+        return f"{ALERTS}/{self.officer.call('POST', ALERTS, body)['id']}"
 
     def recipient(self, alert, index):
-        return call(self.officer, "GET", f"{alert}/recipients?user_id=@nurse{index}:example.test")["recipients"][0]
+        return self.officer.call("GET", f"{alert}/recipients?user_id=@nurse{index}:example.test")["recipients"][0]
 
     def doctor(self):
-        return subprocess.run(alphorn("doctor"), check=False, capture_output=True, text=True).stdout
+        return attempt(*self.server.command("doctor"), **self.server.options()).stdout
 
     def umlauts_emoji_and_long_texts_arrive_with_receipts(self):
         for index, (title, text) in enumerate([("Kühlraum zu warm", ""), ("Feuer 🔥 im Café", ""), ("Räumung", LONG_TEXT)]):
@@ -100,9 +84,7 @@ class Scenario:
         until("the doctor", lambda: "Sender address rejected" in self.doctor())
 
     def a_push_passes_the_tunnel_also_after_an_outage_of_the_proxy(self):
-        data = {"url": "https://push.example.test/_matrix/push/v1/notify"}
-        names = {"app_id": "app", "pushkey": "key", "lang": "en", "app_display_name": "App", "device_display_name": "Phone"}
-        call(self.nurses[5], "POST", f"{CLIENT}/pushers/set", {"kind": "http", "data": data, **names})
+        self.nurses[5].set_pusher("key", {"url": "https://push.example.test/_matrix/push/v1/notify"})
         self.alert("Sturm", 5)
         until("the push", lambda: "Sturm" in str(self.pushes))
         assert "CONNECT push.example.test:443" in log("tinyproxy")
@@ -128,8 +110,7 @@ def main():
             step()
             print("passed:", step.__name__.replace("_", " "), flush=True)
     except Exception:
-        for path in sorted(programs.FOLDER.glob("*.log")):
-            print(f"--- {path.name}", *log(path.stem).splitlines()[-8:], sep="\n")
+        print(*map(end_of, sorted(programs.FOLDER.glob("*.log"))), sep="\n")
         raise
 
 

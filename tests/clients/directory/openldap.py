@@ -1,6 +1,7 @@
 """Starts slapd with more people than its size limit."""
 
-from harness import free_port, is_listening, make_certificates, run, until
+from common.processes import free_port, run, serve
+from common.receivers import make_certificates
 
 PEOPLE = 1200
 BASE = "dc=example,dc=org"
@@ -24,10 +25,10 @@ def entries():
     yield f"dn: cn=Ward,{BASE}\nobjectClass: groupOfNames\ncn: Ward\nmember: {person(0)}\nmember: CN=night, {BASE}"
 
 
-def start_slapd(scenario):
+def start_slapd(folder):
     """Returns the process, its ports without and with TLS, and a function that applies LDIF."""
-    folder, plain, secure = scenario.folder, free_port(), free_port()
-    make_certificates(folder)
+    plain, secure = free_port(), free_port()
+    make_certificates(folder, "DNS:localhost")
     (folder / "db").mkdir()
     (folder / "slapd.conf").write_text(f"""
 include /etc/ldap/schema/core.schema
@@ -48,12 +49,11 @@ rootpw manager
 overlay ppolicy
 access to * by tls_ssf=128 users read by tls_ssf=128 anonymous auth
 """)
-    run("slapadd", "-q", "-f", folder / "slapd.conf", stdin="\n\n".join(entries()) + "\n")
+    run("slapadd", "-q", "-f", folder / "slapd.conf", input="\n\n".join(entries()) + "\n")
     urls = f"ldap://127.0.0.1:{plain} ldaps://127.0.0.1:{secure}"
-    slapd = scenario.start("slapd", "-d", "0", "-f", folder / "slapd.conf", "-h", urls)
-    until("slapd starts", lambda: is_listening(secure))
+    slapd = serve(["slapd", "-d", "0", "-f", folder / "slapd.conf", "-h", urls], folder / "slapd.log", secure)
 
     def modify(ldif):
-        run("ldapmodify", "-x", "-H", f"ldap://127.0.0.1:{plain}", "-D", MANAGER, "-w", "manager", stdin=ldif)
+        run("ldapmodify", "-x", "-H", f"ldap://127.0.0.1:{plain}", "-D", MANAGER, "-w", "manager", input=ldif)
 
     return slapd, plain, secure, modify

@@ -3,7 +3,10 @@
 import base64
 import os
 
-from harness import ADMIN, Scenario, Server, expect, is_listening, make_certificates, run, until
+from common.client import ADMIN
+from common.processes import is_listening, run, serve, workplace
+from common.receivers import make_certificates
+from harness import Server, expect, until
 
 BASE = "DC=example,DC=test"
 PASSWORD = "Correct-h0rse"
@@ -14,10 +17,9 @@ def dn(name):
     return f"CN={name},CN=Users,{BASE}"
 
 
-with Scenario() as scenario:
-    folder = scenario.folder
+with workplace("directory") as folder:
     assert not is_listening(636), "another LDAP server is running"
-    make_certificates(folder)
+    make_certificates(folder, "DNS:localhost")
     options = {
         "interfaces": "127.0.0.1",
         "bind interfaces only": "yes",
@@ -35,12 +37,11 @@ with Scenario() as scenario:
         "--domain=EXAMPLE", "--host-name=dc1", "--server-role=dc", "--dns-backend=NONE", f"--adminpass={PASSWORD}",
         *(f"--option={key}={value}" for key, value in options.items()),
     )
-    scenario.start("samba", "--foreground", "--no-process-group", "--model=single", "-s", folder / "dc/etc/smb.conf")
-    until("Samba starts", lambda: is_listening(636))
+    serve(["samba", "--foreground", "--no-process-group", "--model=single", "-s", folder / "dc/etc/smb.conf"], folder / "output.log", 636)
     os.environ["LDAPTLS_REQCERT"] = "never"
 
     def modify(ldif):
-        run("ldapmodify", "-x", "-H", "ldaps://127.0.0.1", "-D", dn("Administrator"), "-w", PASSWORD, stdin=ldif)
+        run("ldapmodify", "-x", "-H", "ldaps://127.0.0.1", "-D", dn("Administrator"), "-w", PASSWORD, input=ldif)
 
     def replace(name, attribute, value):
         modify(f"dn: {dn(name)}\nchangetype: modify\nreplace: {attribute}\n{attribute}: {value}\n")
@@ -55,7 +56,7 @@ with Scenario() as scenario:
         lines = "".join(f"member: {dn(member)}\n" for member in members)
         modify(f"dn: {dn(name)}\nchangetype: add\nobjectClass: group\n{lines}")
 
-    server = Server(scenario, f"""
+    server = Server(folder, settings=f"""
 [directory.ldap]
 urls = ["ldap://localhost"]
 ca_file = "{folder}/ca.pem"
@@ -63,14 +64,14 @@ bind_dn = "Administrator@example.test"
 bind_password = "{PASSWORD}"
 base_dn = "{BASE}"
 group_filter = "(&(objectClass=group)(cn=Chat *))"
-""")
+""").start().sign_in("root")
     report = until("the first run ends", server.report)
     expect("people get accounts, and built-in accounts do not", (report["error"], report["people"]), (None, len(NAMES)))
     expect("a nested group is resolved", server.group_sizes(), {"Chat Ward": 3})
-    expect("wrong and empty passwords are refused", [server.sign_in("anna", wrong) for wrong in ("", "x")], [None, None])
-    tokens = [server.sign_in(name, PASSWORD) for name in NAMES]
+    expect("wrong and empty passwords are refused", [server.token_of("anna", wrong) for wrong in ("", "x")], [None, None])
+    tokens = [server.token_of(name, PASSWORD) for name in NAMES]
     expect("people sign in, found by objectGUID", all(tokens), True)
-    profile = server.admin("GET", "/_matrix/client/v3/profile/@anna:test.localhost")
+    profile = server.call("GET", "/_matrix/client/v3/profile/@anna:test.localhost")
     expect("the profile has the department", profile["io.alphorn.department"], "Surgery")
 
     replace("anna", "accountExpires", 200 * 10**15)
@@ -81,5 +82,5 @@ group_filter = "(&(objectClass=group)(cn=Chat *))"
     expect("an account that expires later works", server.is_locked(tokens[0]), False)
     replace("ben", "userAccountControl", 512)
     until("a person who is enabled again gets back in", lambda: not server.is_locked(tokens[1]))
-    audit = server.admin("GET", f"{ADMIN}/audit")["entries"]
+    audit = server.call("GET", f"{ADMIN}/audit")["entries"]
     expect("the audit log has the locks", sum(entry["action"] == "people.lock" for entry in audit), 4)

@@ -2,13 +2,13 @@
 
 import signal
 
-from harness import DIRECTORY, Scenario, Server, expect, until
+from common.processes import workplace
+from harness import DIRECTORY, Server, expect, until
 from openldap import BASE, PEOPLE, person, start_slapd
 
-with Scenario() as scenario:
-    folder = scenario.folder
-    slapd, plain, secure, modify = start_slapd(scenario)
-    server = Server(scenario, f"""
+with workplace("directory") as folder:
+    slapd, plain, secure, modify = start_slapd(folder)
+    server = Server(folder, settings=f"""
 [directory.ldap]
 kind = "openldap"
 urls = ["ldaps://127.0.0.1:{secure}", "ldaps://localhost:{secure}", "ldap://localhost:{plain}"]
@@ -17,19 +17,19 @@ bind_dn = "cn=reader,{BASE}"
 bind_password = "reader"
 base_dn = "{BASE}"
 group_filter = "(cn=Ward)"
-""")
-    tests = server.admin("POST", f"{DIRECTORY}/test")["servers"]
+""").start().sign_in("root")
+    tests = server.call("POST", f"{DIRECTORY}/test", {})["servers"]
     expect("LDAPS and StartTLS list everybody", [test["people"] for test in tests[1:]], [PEOPLE, PEOPLE])
     expect("a certificate for another name is refused", "certificate" in tests[0]["error"], True)
     until(f"{PEOPLE} accounts are created", lambda: server.report().get("people") == PEOPLE, 300)
     expect("a nested group is resolved", server.group_sizes(), {"Ward": 301})
     server.synchronise("a second run changes nothing", lambda report: report["changes"] == [])
 
-    expect("wrong and empty passwords are refused", [server.sign_in("p0", wrong) for wrong in ("", "secret1")], [None, None])
-    tokens = [server.sign_in(f"p{number}", f"secret{number}") for number in range(4)]
+    expect("wrong and empty passwords are refused", [server.token_of("p0", wrong) for wrong in ("", "secret1")], [None, None])
+    tokens = [server.token_of(f"p{number}", f"secret{number}") for number in range(4)]
     expect("people sign in", all(tokens), True)
     modify(f"dn: {person(3)}\nchangetype: modrdn\nnewrdn: uid=married\ndeleteoldrdn: 1\n")
-    expect("a renamed person keeps the account", bool(server.sign_in("p3", "secret3")), True)
+    expect("a renamed person keeps the account", bool(server.token_of("p3", "secret3")), True)
     modify(f"dn: {person(1)}\nchangetype: modify\nadd: pwdAccountLockedTime\npwdAccountLockedTime: 000001010000Z\n")
     modify(f"dn: {person(2)}\nchangetype: delete\n")
     until("a disabled and a deleted person are out", lambda: server.is_locked(tokens[1]) and server.is_locked(tokens[2]))
@@ -37,6 +37,6 @@ group_filter = "(cn=Ward)"
     modify("\n".join(f"dn: {person(number)}\nchangetype: delete\n" for number in range(1000, 1100)))
     server.synchronise("deleting 100 people stops the run", lambda report: report["stop"])
     slapd.send_signal(signal.SIGSTOP)
-    until("the last password works while slapd hangs", lambda: server.sign_in("p0", "secret0"))
-    expect("leavers and wrong passwords stay out", [server.sign_in("p1", "secret1"), server.sign_in("p0", "x")], [None, None])
+    until("the last password works while slapd hangs", lambda: server.token_of("p0", "secret0"))
+    expect("leavers and wrong passwords stay out", [server.token_of("p1", "secret1"), server.token_of("p0", "x")], [None, None])
     expect("nobody else is locked", [server.is_locked(token) for token in tokens], [False, True, True, False])
