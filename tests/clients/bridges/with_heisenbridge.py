@@ -7,14 +7,13 @@ import random
 import re
 import secrets
 import signal
-import subprocess
 import sys
-import tempfile
 import time
-from pathlib import Path
 
-import aiohttp
-from cluster import User, cluster, free_port, running, until
+from cluster import User, until
+from common.client import CLIENT, fetch
+from common.processes import free_port, run, serve, spawn, workplace
+from common.servers import start_cluster
 
 LINES = 1_000
 
@@ -41,32 +40,26 @@ PAM = no
 """
 
 
-async def find_sender(http, nodes):
+def find_sender(nodes):
     """Returns the node that has tried to send a transaction."""
     for node in nodes:
-        async with http.get(node["url"] + "/metrics") as response:
-            if re.search(r"^alphorn_appservice_failures\S* [1-9]", await response.text(), re.MULTILINE):
-                return node
+        if re.search(rb"^alphorn_appservice_failures\S* [1-9]", fetch("GET", node["url"] + "/metrics"), re.MULTILINE):
+            return node
 
 
 async def accept_invitation(anna):
     async def find():
-        return next(iter((await anna.call("GET", "/sync")).get("rooms", {}).get("invite", {})), None)
+        return next(iter((await anna.ask("GET", f"{CLIENT}/sync")).get("rooms", {}).get("invite", {})), None)
 
     room = await until("the bridge invites", find)
-    await anna.call("POST", f"/join/{room}", {})
+    await anna.ask("POST", f"{CLIENT}/join/{room}", {})
     return room
 
 
 async def lines_in(anna, room):
     """Returns all lines of a room. heisenbridge joins lines that arrive together."""
-    lines, start = [], ""
-    while True:
-        page = await anna.call("GET", f"/rooms/{room}/messages?dir=f&limit=1000{start}")
-        lines += [line for event in page["chunk"] for line in event["content"].get("body", "").split("\n")]
-        if "end" not in page or not page["chunk"]:
-            return lines
-        start = f"&from={page['end']}"
+    events = await asyncio.to_thread(anna.history, room)
+    return [line for event in events for line in event["content"].get("body", "").split("\n")]
 
 
 async def command(anna, room, text, response):
@@ -96,11 +89,15 @@ async def exchange(anna, room, irc_port, sender):
     word, kill_at = secrets.token_hex(4), random.randrange(200, 800)
     to_irc, to_matrix = ([f"{word}-{way}-{number}" for number in range(LINES)] for way in ("irc", "matrix"))
     received = []
+    last_line = f"{word}-end"
+    has_last_line = asyncio.Event()
 
     async def receive():
         while line := await reader.readline():
             if line.startswith(b"PING"):
                 writer.write(line.replace(b"PING", b"PONG", 1))
+            if last_line.encode() in line:
+                has_last_line.set()
             for text in re.findall(rf"{word}-irc-\d+", line.decode()):
                 received.append((time.monotonic(), text))
                 if len(received) == kill_at:
@@ -120,8 +117,13 @@ async def exchange(anna, room, irc_port, sender):
     counts = 0, 0
     while min(counts) < LINES:
         counts = await until(f"IRC and the room have more than {counts} lines (kill at {kill_at})", has_progressed)
-    await asyncio.sleep(2)
+
+    # Each way keeps its order, so a repeated line would arrive before a later one.
+    writer.write(f"PRIVMSG #ward :{word}-back\r\n".encode())
+    await command(anna, room, last_line, f"{word}-back")
+    await until("the last line reaches IRC", has_last_line.is_set)
     receiving.cancel()
+
     assert [text for _, text in received] == to_irc, "lines to IRC were lost, repeated or reordered"
     in_room = [line for line in await lines_in(anna, room) if line.startswith(f"{word}-matrix-")]
     assert in_room == to_matrix, "lines to Matrix were lost, repeated or reordered"
@@ -133,18 +135,19 @@ async def main(nodes, folder):
     irc_port, registration = free_port(), folder / "heisenbridge.yaml"
     (folder / "ngircd.conf").write_text(NGIRCD.format(port=irc_port))
     bridge = [sys.executable, "-c", HEISENBRIDGE, "-c", registration, "-p", str(free_port())]
-    subprocess.run([*bridge, "--generate"], check=True, stdout=subprocess.DEVNULL)
-    async with aiohttp.ClientSession() as http:
-        anna = await User(http, nodes[0]["url"]).register_administrator("anna")
-        await anna.add_bridge(registration.read_text())
-        await anna.call("POST", "/createRoom", {"invite": ["@heisenbridge:localhost"]})
-        sender = await until("a node sends transactions", lambda: find_sender(http, nodes))
-        # heisenbridge does not repeat failed requests, so its own node has to survive.
-        anna.url, bridge_url = (node["url"] for node in nodes if node is not sender)
-        ngircd = ["/usr/sbin/ngircd", "--nodaemon", "--config", folder / "ngircd.conf"]
-        with running(*ngircd, stdout=subprocess.DEVNULL), running(*bridge, "--owner", anna.id, bridge_url):
-            await exchange(anna, await open_channel(anna, irc_port), irc_port, sender)
+    run(*bridge, "--generate")
+
+    anna = User(nodes[0]["url"], "anna")
+    await anna.add_bridge(registration.read_text())
+    anna.room(invite=["@heisenbridge:localhost"])
+    sender = await until("a node sends transactions", lambda: find_sender(nodes))
+
+    # heisenbridge does not repeat failed requests, so its own node has to survive.
+    anna.url, bridge_url = (node["url"] for node in nodes if node is not sender)
+    serve(["ngircd", "--nodaemon", "--config", folder / "ngircd.conf"], folder / "ngircd.log", irc_port)
+    spawn([*bridge, "--owner", anna.user_id, bridge_url], folder / "heisenbridge.log")
+    await exchange(anna, await open_channel(anna, irc_port), irc_port, sender)
 
 
-with tempfile.TemporaryDirectory() as folder, cluster() as nodes:
-    asyncio.run(main(nodes, Path(folder)))
+with workplace("bridges") as folder:
+    asyncio.run(main(start_cluster(folder), folder))

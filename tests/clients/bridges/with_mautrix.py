@@ -6,8 +6,10 @@ import json
 import logging
 import secrets
 
-import aiohttp
-from cluster import User, cluster, free_port, until
+from cluster import User, until
+from common.client import CLIENT, PASSWORD
+from common.processes import free_port, workplace
+from common.servers import start_cluster
 from mautrix.appservice import AppService, ASStateStore
 from mautrix.client import Client
 from mautrix.client.state_store import MemoryStateStore
@@ -84,7 +86,7 @@ async def start_bridge(anna, url, name, uses_transactions):
 
     @service.matrix_event_handler
     async def repeat(event):
-        if event.type == EventType.ROOM_ENCRYPTED and event.sender == anna.id:
+        if event.type == EventType.ROOM_ENCRYPTED and event.sender == anna.user_id:
             await machine.wait_for_session(event.room_id, event.content.session_id, timeout=10)
             text = (await machine.decrypt_megolm_event(event)).content.body
             content = await bot.encrypt(event.room_id, EventType.ROOM_MESSAGE, {"msgtype": "m.text", "body": f"re {text}"})
@@ -93,34 +95,30 @@ async def start_bridge(anna, url, name, uses_transactions):
     return service, bot, ghost
 
 
-async def check_mode(http, nodes, name, uses_transactions):
-    anna = await User(http, nodes[0]["url"]).register_administrator(f"anna.{name}")
+async def check_mode(nodes, name, uses_transactions):
+    anna = User(nodes[0]["url"], f"anna.{name}")
     service, bot, ghost = await start_bridge(anna, nodes[1]["url"], name, uses_transactions)
     encryption = {"type": "m.room.encryption", "content": {"algorithm": "m.megolm.v1.aes-sha2"}}
-    room = await service.intent.create_room(initial_state=[encryption], invitees=[anna.id, ghost.mxid])
+    room = await service.intent.create_room(initial_state=[encryption], invitees=[anna.user_id, ghost.mxid])
     await ghost.ensure_joined(room)
-    await anna.call("POST", f"/join/{room}", {})
+    await anna.ask("POST", f"{CLIENT}/join/{room}", {})
 
     async def talk(client, texts):
         word = secrets.token_hex(8)
-
-        async def has_reply():
-            return f"re {word}" in texts
-
         await client.send_text(room, word)
-        await until("the reply of the bridge is decrypted", has_reply)
+        await until("the reply of the bridge is decrypted", lambda: f"re {word}" in texts)
 
-    first, texts = await start_person(anna.url, anna.id, anna.device, anna.token)
+    first, texts = await start_person(anna.url, anna.user_id, anna.device, anna.token)
     await talk(first, texts)
     device = await first.crypto.get_or_fetch_device(bot.mxid, bot.device_id)
     assert await first.crypto.resolve_trust(device) >= TrustState.CROSS_SIGNED_UNTRUSTED, "the bridge is not verified"
     print(f"ok - {name}: a verified bridge decrypts a message, and the person decrypts its reply")
 
-    login = await anna.call("POST", "/login", {"type": "m.login.password", "user": anna.id, "password": anna.password})
-    second, texts = await start_person(anna.url, anna.id, login["device_id"], login["access_token"])
+    login = await anna.ask("POST", f"{CLIENT}/login", {"type": "m.login.password", "user": anna.user_id, "password": PASSWORD})
+    second, texts = await start_person(anna.url, anna.user_id, login["device_id"], login["access_token"])
 
     async def knows_device():
-        return login["device_id"] in await bot.crypto.crypto_store.get_devices(anna.id)
+        return login["device_id"] in await bot.crypto.crypto_store.get_devices(anna.user_id)
 
     await until("the bridge learns of the new device", knows_device)
     await talk(second, texts)
@@ -133,7 +131,7 @@ async def check_mode(http, nodes, name, uses_transactions):
         return await count_keys() > 20
 
     for _ in range(await count_keys() - 1):
-        await anna.call("POST", "/keys/claim", {"one_time_keys": {bot.mxid: {bot.device_id: "signed_curve25519"}}})
+        await anna.ask("POST", f"{CLIENT}/keys/claim", {"one_time_keys": {bot.mxid: {bot.device_id: "signed_curve25519"}}})
     await until("the bridge replaces its one-time keys", has_new_keys)
     print(f"ok - {name}: the bridge replaces claimed one-time keys")
     for client in (first, second, bot):
@@ -143,11 +141,10 @@ async def check_mode(http, nodes, name, uses_transactions):
 
 
 async def main(nodes):
-    async with aiohttp.ClientSession() as http:
-        await check_mode(http, nodes, "transactions", True)
-        await check_mode(http, nodes, "sync", False)
+    await check_mode(nodes, "transactions", True)
+    await check_mode(nodes, "sync", False)
 
 
 logging.basicConfig(level=logging.ERROR)
-with cluster() as nodes:
-    asyncio.run(main(nodes))
+with workplace("bridges") as folder:
+    asyncio.run(main(start_cluster(folder)))
