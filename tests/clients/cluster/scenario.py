@@ -1,15 +1,14 @@
 """The three commands on bare Debian machines. While people write, one of them gets a clone, an older disk, and an empty one."""
 
 import shutil
-import signal
 import sys
 import tempfile
 import time
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from machines import BRIDGE, CONFIGURATION, NETWORK, Machine, build_packages, host, wait_for
-from people import Writer, request
+from common.debian import CONFIGURATION, Machine, build_packages, site, wait_for
+from common.report import passed
+from common.writers import TimedWriter, wait_for_writes
 
 PACKAGE = sys.argv[1] if sys.argv[1:] else None
 SECONDS_MAX = 600
@@ -17,10 +16,6 @@ DATA = "/var/lib/alphorn"
 SERVICES = "alphorn-log alphorn"
 # A log server counts every ten seconds, and the others remember how far it was.
 COUNTING_SECONDS = 25
-
-
-def passed(text):
-    print(f"ok - {text}")
 
 
 def is_ready(machine):
@@ -32,10 +27,6 @@ def has_logged(machine, service, text):
     return text in machine.run(f"journalctl --unit {service} --output cat")
 
 
-def has_nats(machine):
-    return machine.attempt("grep -qsx nats-server /proc/[0-9]*/comm")[0]
-
-
 def wait_for_cluster(machines):
     """Returns the names of the log servers."""
     wait_for("all nodes", lambda: all(map(is_ready, machines)))
@@ -43,14 +34,9 @@ def wait_for_cluster(machines):
     return {one["address"]: one["log_server"] for one in status["machines"]}
 
 
-def wait_for_writes(writers):
-    counts = [len(writer.acknowledged) + 10 for writer in writers]
-    wait_for("messages", lambda: all(len(writer.acknowledged) >= count for writer, count in zip(writers, counts)))
-
-
 def three_commands(machines):
     begin, first = time.monotonic(), machines[0]
-    first.run("echo 'alphorn alphorn/server-name string example.org' | debconf-set-selections")
+    first.set_server_name()
     for machine in machines:
         machine.install("this")
     wait_for("the first server", lambda: is_ready(first))
@@ -82,7 +68,7 @@ def clone(machines, twin, copy, writers):
     wait_for("the refusal of the log server", lambda: has_logged(twin, "alphorn-log", "this address must belong to this machine"))
     wait_for("the refusal of the node", lambda: has_logged(twin, "alphorn", "same number"))
     wait_for_writes(writers)
-    assert not has_nats(twin) and not is_ready(twin) and all(map(has_nats, machines))
+    assert not twin.has_log_server() and not is_ready(twin) and all(map(Machine.has_log_server, machines))
     assert not has_logged(machines[2], "alphorn", "node fenced"), "the original is fenced"
     wait_for_cluster(machines)
     passed("a clone at another address gets no log server and serves nobody; the original node continues")
@@ -102,9 +88,9 @@ def clone(machines, twin, copy, writers):
 def older_disk(third, copy, writers):
     time.sleep(COUNTING_SECONDS)
     start_from_copy(third, copy)
-    wait_for("the refusal of the older disk", lambda: has_logged(third, "alphorn-log", "older than it was") or has_nats(third))
+    wait_for("the refusal of the older disk", lambda: has_logged(third, "alphorn-log", "older than it was") or third.has_log_server())
     wait_for_writes(writers)
-    assert not has_nats(third), "the log server runs with an older disk"
+    assert not third.has_log_server(), "the log server runs with an older disk"
     passed("the log server does not start with an older disk")
 
 
@@ -123,7 +109,7 @@ def scenario(machines, twin):
     for machine in machines:
         configure(machine)
         wait_for_cluster(machines)
-    writers = [Writer(machines, f"anna{number}", number) for number in (0, 2)]
+    writers = [TimedWriter(machines, f"anna{number}", number) for number in (0, 2)]
     clone(machines, twin, copy, writers)
     older_disk(machines[2], copy, writers)
     empty_disk(machines, names)
@@ -132,37 +118,20 @@ def scenario(machines, twin):
         writer.stop()
     for writer in writers:
         for machine in machines:
-            last = f"/_matrix/client/v3/rooms/{writer.room}/event/{writer.acknowledged[-1][0]}"
-            wait_for("the last message", lambda: request(machine, "GET", last, writer.token)[0] == 200)
             writer.check(machine)
     passed(f"each node has all {sum(len(writer.acknowledged) for writer in writers)} messages once")
 
 
 def main():
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    machines = []
-    with tempfile.TemporaryDirectory(prefix="alphorn-cluster-") as folder, ThreadPoolExecutor(4) as pool:
+    with tempfile.TemporaryDirectory(prefix="alphorn-cluster-") as folder:
         folder = Path(folder)
         if PACKAGE:
             shutil.copy(PACKAGE, folder / "this.deb")
         else:
             build_packages(folder)
         (folder / "shared").mkdir()
-        host("ip", "link", "add", BRIDGE, "type", "bridge")
-        try:
-            host("ip", "addr", "add", f"{NETWORK}.254/24", "dev", BRIDGE)
-            host("ip", "link", "set", BRIDGE, "up")
-            for number in (1, 2, 3, 4):
-                machines.append(Machine(folder, number, None, folder / "shared", is_bare=bool(PACKAGE)))
-            list(pool.map(Machine.connect, machines))
+        with site(folder, 4, backups=folder / "shared", is_bare=bool(PACKAGE)) as machines:
             scenario(machines[:3], machines[3])
-        except AssertionError:
-            for machine in machines:
-                print(f"--- machine {machine.number}\n{machine.attempt('journalctl --lines 25 --unit alphorn --unit alphorn-log')[1]}")
-            raise
-        finally:
-            list(pool.map(Machine.end, machines))
-            host("ip", "link", "del", BRIDGE)
 
 
 main()

@@ -1,30 +1,21 @@
 """Up, back and up again under load: first one server, then three machines that install the package in the same second."""
 
 import argparse
-import signal
-import sys
 import tempfile
 import time
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from machines import BRIDGE, NETWORK, Machine, build_packages, host, wait_for
-from people import Observer, Writer, request
+from common.debian import build_packages, site, wait_for
+from common.report import passed
+from common.waiting import on_all
+from common.writers import TimedWriter, wait_for_writes
+from observer import Observer
 
 NEXT = "999.0.0"
 
 
-def passed(text):
-    print(f"ok - {text}")
-
-
-def on_all(machines, action):
-    with ThreadPoolExecutor() as pool:
-        return list(pool.map(action, machines))
-
-
 def is_ready(machine):
-    return request(machine, "GET", "/ready")[0] == 200
+    return machine.responds("/ready")
 
 
 def runs_next(machine):
@@ -34,11 +25,6 @@ def runs_next(machine):
 def highest_level(machine):
     """Programs from before feature levels lack the command."""
     return machine.json("upgrade status").get("highest_level", 1)
-
-
-def wait_for_writes(writers):
-    counts = [len(writer.acknowledged) + 10 for writer in writers]
-    wait_for("messages", lambda: all(len(writer.acknowledged) >= count for writer, count in zip(writers, counts)))
 
 
 def wait_for_restart(machine):
@@ -52,8 +38,7 @@ def wait_for_cluster(machines):
 
 
 def check_history(writers, machines, what):
-    on_all(writers, Writer.stop)
-    time.sleep(1)
+    on_all(writers, TimedWriter.stop)
     for machine in machines:
         on_all(writers, lambda writer: writer.check(machine))
     count = sum(len(writer.acknowledged) for writer in writers)
@@ -65,9 +50,9 @@ def runs_older(machine):
 
 
 def one_server(machine, older):
-    machine.run("echo 'alphorn alphorn/server-name string example.org' | debconf-set-selections")
+    machine.set_server_name()
     machine.install("older" if older else "this")
-    writers = [Writer([machine], f"anna{number}", 0) for number in range(3)]
+    writers = [TimedWriter([machine], f"anna{number}", 0) for number in range(3)]
     for release in (["this", "older", "this"] if older else []) + ["next", "this"]:
         wait_for_writes(writers)
         start = time.monotonic()
@@ -129,7 +114,7 @@ def without_a_turn(first, second, third):
     first.run("systemctl stop alphorn-upgrade")
     assert "no turn in time" in first.refusal("alphorn upgrade restart --wait 2s")
     assert not runs_next(first) and is_ready(first)
-    assert "\nalphorn_upgrade_restart_overdue 1\n" in request(first, "GET", "/metrics")[1]
+    assert first.metric("upgrade_restart_overdue") == 1
     wait_for("the news", lambda: "node 1 was not restarted" in second.attempt("alphorn doctor")[1])
     assert "problem  replicas" in first.refusal("alphorn upgrade check")
     passed("while a log server is down there is no turn: the old version runs on, and says so")
@@ -199,7 +184,7 @@ def finalisation(machines):
 
 def cluster(machines, older):
     create_cluster(machines)
-    writers = [Writer(machines, f"ben{number}", number) for number in range(3)]
+    writers = [TimedWriter(machines, f"ben{number}", number) for number in range(3)]
     for release in ["older", "this"] if older else []:
         one_after_another(machines, writers, release)
     without_a_turn(*machines)
@@ -224,27 +209,12 @@ def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--older")
     older = parser.parse_args().older
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    machines = []
+
     with tempfile.TemporaryDirectory(prefix="alphorn-upgrade-") as folder:
         build_packages(Path(folder))
-        host("ip", "link", "add", BRIDGE, "type", "bridge")
-        try:
-            host("ip", "addr", "add", f"{NETWORK}.254/24", "dev", BRIDGE)
-            host("ip", "link", "set", BRIDGE, "up")
-            for number in (1, 2, 3):
-                machines.append(Machine(Path(folder), number, older))
-            on_all(machines, Machine.connect)
+        with site(Path(folder), 3, older=older) as machines:
             one_server(machines[0], older)
             cluster(machines, older)
-        except AssertionError:
-            for machine in machines:
-                log = machine.attempt("journalctl --lines 25 --unit alphorn --unit alphorn-upgrade")[1]
-                print(f"--- machine {machine.number}\n{log}")
-            raise
-        finally:
-            on_all(machines, Machine.end)
-            host("ip", "link", "del", BRIDGE)
 
 
 main()
