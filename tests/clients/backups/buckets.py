@@ -1,47 +1,23 @@
 """Backups to S3 servers: SeaweedFS enforces Object Lock, and rclone's server does not."""
 
 import http.client
-import json
-import os
 import random
-import subprocess
-import threading
-import time
+import re
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from harness import Server, Writer, format_time, free_port, kill, now_ms, passed, request, spawn, tool, until
+from common.buckets import KEY_ID, SECRET, Seaweed
+from common.processes import free_port, kill, run, serve
+from common.report import passed
+from common.waiting import background, until
+from common.writers import Writer
+from harness import Server, format_time, now_ms
 
-KEY_ID, SECRET = "alphorn", "a-secret-that-no-log-contains"
-os.environ.update(AWS_ACCESS_KEY_ID=KEY_ID, AWS_SECRET_ACCESS_KEY=SECRET)
-os.environ.pop("AWS_CA_BUNDLE", None)
+# Those that would lock or delete an object ten years later.
+DUE_TASKS = {"log", "snapshot", "probe", "prune"}
 
 
-class Seaweed:
-    def __init__(self, folder):
-        self.folder, self.port = folder, free_port()
-        identity = {"name": "all", "credentials": [{"accessKey": KEY_ID, "secretKey": SECRET}], "actions": ["Admin"]}
-        (folder / "s3.json").write_text(json.dumps({"identities": [identity]}))
-        (folder / "seaweed").mkdir()
-        self.command = ["weed", "server", "-ip=127.0.0.1", f"-dir={folder}/seaweed", "-master.telemetry=false"]
-        self.command += ["-master.volumeSizeLimitMB=500", "-volume.max=100", "-s3", f"-s3.config={folder}/s3.json"]
-        self.command += [f"-s3.port={self.port}", f"-s3.port.grpc={free_port()}", "-s3.port.iceberg=0"]
-        for part in ["master", "volume", "filer"]:
-            self.command += [f"-{part}.port={free_port()}", f"-{part}.port.grpc={free_port()}"]
-        self.start()
-
-    def start(self):
-        self.process = spawn(self.command, self.folder / "seaweed.log", cwd=self.folder)
-        until("SeaweedFS", lambda: request(self.port, "GET", "/")[0])
-
-    def rclone(self, *words):
-        options = f"--s3-provider=SeaweedFS --s3-env-auth --s3-endpoint=http://127.0.0.1:{self.port} --config=/dev/null"
-        return subprocess.run(["rclone", *options.split(), "--retries=1", "--low-level-retries=1", *words], capture_output=True, text=True)
-
-    def locked_bucket(self):
-        url, sign = f"http://127.0.0.1:{self.port}/locked", ["--aws-sigv4", "aws:amz:us-east-1:s3", "--user", f"{KEY_ID}:{SECRET}"]
-        headers = ["-H", "x-amz-bucket-object-lock-enabled: true", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD"]
-        tool("curl", "--fail", "--retry", "5", "--noproxy", "*", *sign, *headers, "--request", "PUT", url)
-        return f"{url}/site"
+def tasks_with_wrong_clock(server):
+    return set(re.findall(r'"task":"([^"]+)".*its clock differs', server.log.read_text()))
 
 
 def locked(folder):
@@ -72,8 +48,7 @@ def locked(folder):
     before, objects = now_ms() + 1000, seaweed.rclone("lsf", "--recursive", "--s3-versions", ":s3:locked").stdout
     live.prefix = ["faketime", "-m", "--exclude-monotonic", "-f", "+3650d"]
     live.start().room()
-    until("the error", lambda: "its clock differs from the server's" in str(live.status()["errors"]))
-    time.sleep(3)
+    until("each task has refused to work", lambda: tasks_with_wrong_clock(live) >= DUE_TASKS)
     live.kill()
     assert objects == seaweed.rclone("lsf", "--recursive", "--s3-versions", ":s3:locked").stdout != ""
     passed("a server whose clock is ten years ahead locks nothing")
@@ -114,7 +89,7 @@ def claim_locks(port):
         do_GET = do_PUT = do_HEAD = do_DELETE = forward
 
     proxy = ThreadingHTTPServer(("127.0.0.1", 0), Proxy)
-    threading.Thread(target=proxy.serve_forever, daemon=True).start()
+    background(proxy.serve_forever)
     return proxy.server_port
 
 
@@ -123,11 +98,10 @@ def unlocked(folder):
     (folder / "s3/plain").mkdir(parents=True)
     (folder / "s3/lying").mkdir()
     certificate = "req -x509 -newkey ed25519 -nodes -subj /CN=s3 -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=CA:false"
-    tool("openssl", *certificate.split(), "-keyout", "tls.key", "-out", "tls.pem", cwd=folder)
+    run("openssl", *certificate.split(), "-keyout", "tls.key", "-out", "tls.pem", cwd=folder)
     port, tls_port = free_port(), free_port()
-    serve = f"rclone serve s3 s3 --config=/dev/null --auth-key={KEY_ID},{SECRET} --cert=tls.pem --key=tls.key"
-    spawn([*serve.split(), f"--addr=http://127.0.0.1:{port}", f"--addr=tls://127.0.0.1:{tls_port}"], folder / "s3.log", cwd=folder)
-    until("rclone", lambda: request(port, "GET", "/")[0])
+    rclone = f"rclone serve s3 s3 --config=/dev/null --auth-key={KEY_ID},{SECRET} --cert=tls.pem --key=tls.key"
+    serve([*rclone.split(), f"--addr=http://127.0.0.1:{port}", f"--addr=tls://127.0.0.1:{tls_port}"], folder / "s3.log", port, cwd=folder)
     live, bucket = Server(folder, "live").start().sign_in(), f"https://127.0.0.1:{tls_port}/plain"
     assert "certificate" in live.refusal("backup", "plan", "--to", bucket, "--keys", folder / "unused")
     live.prefix = ["env", f"AWS_CA_BUNDLE={folder}/tls.pem"]

@@ -1,42 +1,20 @@
 """Backups of three nodes, and their restore as another cluster."""
 
-import json
-import os
 import re
 import time
 
-from harness import Server, Writer, free_port, passed, restore_random_times, spawn, until
-
-
-def nodes_of(folder, name, port):
-    config = f"[cluster]\nnats = ['nats://127.0.0.1:{port}']\nname = '{name}'\nnode_url = 'NODE_URL'\n"
-    config += "secret = 'the secret of a cluster for tests only'\n"
-    return [Server(folder, f"{name}{number}", f"{config}node = {number}\n") for number in (1, 2, 3)]
-
-
-def start(nodes):
-    until("the log", lambda: nodes[0].attempt("cluster", "init", "--replicas", "1").returncode == 0, seconds=20)
-    for node in nodes:
-        node.start()
-
-
-def start_nats(folder, domain=None, **leafnodes):
-    folder.mkdir(exist_ok=True)
-    port = free_port()
-    jetstream = {"store_dir": str(folder), "sync_interval": "always", "max_file_store": 1 << 40}
-    config = {"listen": f"127.0.0.1:{port}", "max_payload": 8 << 20, "jetstream": jetstream}
-    if domain:
-        jetstream["domain"], config["leafnodes"] = domain, leafnodes
-    (folder / "nats.conf").write_text(json.dumps(config, indent=1))
-    spawn([os.environ["ALPHORN_NATS_SERVER"], "-c", folder / "nats.conf"], folder / "nats.log")
-    return port
+from common.report import passed
+from common.servers import Nats, nodes_of, start_nodes
+from common.waiting import until
+from common.writers import Writer
+from harness import Server, restore_random_times
 
 
 def cluster(folder):
-    port, target = start_nats(folder), folder / "target"
+    nats, target = Nats(folder), folder / "target"
     target.mkdir()
-    old, new = nodes_of(folder, "old", port), nodes_of(folder, "new", port)
-    start(old)
+    old, new = nodes_of(folder, nats, "old", kind=Server), nodes_of(folder, nats, "new", kind=Server)
+    start_nodes(old)
     old[0].sign_in()
     for node in old + new:
         node.use(old[0])
@@ -60,7 +38,7 @@ def cluster(folder):
         node.kill()
     restore_random_times(old[0], Server(folder, "copy"), key, 8)
     new[0].restore(key, "latest")
-    start(new)
+    start_nodes(new)
     objects = sorted(target.glob("**/*"))
     for node in new:
         until("the metric", lambda: node.metric("muted") == 1)
@@ -76,12 +54,12 @@ def cluster(folder):
 
 
 def missing_share(folder):
-    nodes, target = nodes_of(folder, "node", start_nats(folder)), folder / "target"
+    nodes, target = nodes_of(folder, Nats(folder), kind=Server), folder / "target"
     target.mkdir()
     without, with_share = nodes[:2]
     hide = f'mount -t tmpfs empty {target} && exec "$@"'
     without.prefix = ["unshare", "--map-root-user", "--mount", "sh", "-c", hide, "-"]
-    start([without])
+    start_nodes([without])
     without.sign_in()
     until("the lease", lambda: re.search(r"acquired lease.*backup", without.log.read_text()))
     with_share.start().use(without).plan(target, "--interval-seconds", "1")

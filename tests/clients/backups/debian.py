@@ -1,19 +1,16 @@
 """The runbook and the unit of rehearsals, on a Debian system with systemd."""
 
-import os
 import re
 import shutil
-import sys
-from pathlib import Path
 
-from harness import format_time, now_ms, passed, tool, until
-
-sys.path.append(str(Path(__file__).parents[1] / "upgrade"))
-from machines import BRIDGE, ROOT, Machine, build_packages
+from common.debian import ROOT, build_packages, site
+from common.report import passed
+from common.waiting import until
+from harness import format_time, now_ms
 
 
 def follow_runbook(machine):
-    machine.run("echo 'alphorn alphorn/server-name string example.org' | debconf-set-selections")
+    machine.set_server_name()
     machine.install("this")
     # Credentials of units need this, and systemd does it by itself only outside of containers.
     machine.run("mount --make-rshared /")
@@ -44,19 +41,7 @@ def follow_runbook(machine):
 
 
 def debian(folder):
-    if not (system := Path(os.environ["DEBIAN_SYSTEM"])).exists():
-        tool(*"mmdebstrap --variant=minbase --include=adduser,curl,systemd-sysv bookworm".split(), folder / "system.tar")
-        shutil.move(folder / "system.tar", system)
     build_packages(folder)
-    tool("ip", "link", "add", BRIDGE, "type", "bridge")
-    machine = Machine(folder, 1, None)
-    try:
+    with site(folder, 1) as [machine]:
         shutil.copy(ROOT / "packaging/alphorn-rehearsal.timer", folder / "machine1/srv")
-        machine.connect()
         follow_runbook(machine)
-    except AssertionError:
-        print(machine.attempt("journalctl --lines 25 --unit alphorn --unit alphorn-rehearsal")[1])
-        raise
-    finally:
-        machine.end()
-        tool("ip", "link", "del", BRIDGE)

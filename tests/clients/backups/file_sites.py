@@ -3,27 +3,28 @@
 import copy
 import time
 
-from buckets import Seaweed
-from cluster import nodes_of, start, start_nats
+from common.buckets import Seaweed
+from common.client import CLIENT
+from common.processes import free_port
+from common.report import passed
+from common.servers import Nats, start_nodes
+from common.waiting import until
 from files import count_objects, empty_bucket, forget_copies
-from harness import CLIENT, Server, free_port, kill, passed, processes, request, spawn, until
+from harness import Server
 
 COMPLIANCE = "/_alphorn/v1/compliance"
 
 
 def standby_with_a_bucket(folder):
     seaweed, link = Seaweed(folder), f"127.0.0.1:{free_port()}"
-    first = nodes_of(folder, "node", start_nats(folder / "first", "first", listen=link))[0]
-    first_log = processes[-1]
-    start([first])
+    first_log = Nats(folder, "first", domain="first", leafnodes={"listen": link})
+    [first] = start_nodes([Server(folder, "node1").join_cluster(first_log, 1)])
     files = {first.sign_in().upload(b"before the move"): b"before the move"}
 
-    port = start_nats(folder / "seeburg", "seeburg", remotes=[{"url": f"nats://{link}"}])
-    standby = nodes_of(folder / "seeburg", "node", port)[1].use(first)
-    standby.config.write_text(standby.config.read_text() + "site = 'seeburg'\n")
+    standby_log = Nats(folder, "seeburg", domain="seeburg", leafnodes={"remotes": [{"url": f"nats://{link}"}]})
+    standby = Server(folder, "node2", "cluster.site = 'seeburg'").join_cluster(standby_log, 2).use(first)
     until("the mirror", lambda: standby.attempt("cluster", "standby", "--domain", "first", "--replicas", "1").returncode == 0)
-    standby.process = spawn(standby.command("serve"), standby.log)
-    until("the standby site", lambda: request(standby.port, "GET", "/readable")[0] == 200)
+    standby.start("/readable")
 
     first.run("files", "move", "--to", empty_bucket(seaweed))
     files[first.upload(b"after the move")] = b"after the move"
@@ -33,9 +34,9 @@ def standby_with_a_bucket(folder):
     passed("a standby site follows the move to a bucket, and refuses uploads")
 
     first.kill()
-    kill(first_log)
+    first_log.kill()
     standby.run("cluster", "promote", "--other-site-is-gone")
-    until("the promotion", lambda: request(standby.port, "GET", "/ready")[0] == 200)
+    until("the promotion", lambda: standby.responds("/ready"))
     files[standby.upload(b"after the promotion")] = b"after the promotion"
     forget_copies(standby)
     assert all(standby.download(uri) == content for uri, content in files.items())

@@ -8,9 +8,13 @@ import subprocess
 import time
 from pathlib import Path
 
-from buckets import SECRET, Seaweed
-from cluster import nodes_of, start, start_nats
-from harness import Server, Writer, kill, passed, spawn, until
+from common.buckets import SECRET, Seaweed
+from common.processes import kill, spawn
+from common.report import passed
+from common.servers import Nats, nodes_of, start_nodes
+from common.waiting import until
+from common.writers import Writer
+from harness import Server
 
 FILE_BYTES = 20_000_000
 MEGABYTE = 1_000_000
@@ -36,8 +40,7 @@ def count_objects(seaweed: Seaweed) -> int:
 
 
 def cluster_of_three(folder: Path) -> list[Server]:
-    nodes = nodes_of(folder, "node", start_nats(folder))
-    start(nodes)
+    nodes = start_nodes(nodes_of(folder, Nats(folder), kind=Server))
     nodes[0].sign_in()
     return [node.use(nodes[0]) for node in nodes]
 
@@ -154,7 +157,7 @@ def measure_bucket(folder: Path) -> None:
         until("the backup", lambda: nodes[0].attempt("backup", "status", "--wait").returncode == 0, seconds=1800)
         disk, memory = [megabytes(node.data) for node in nodes], [peak_megabytes(node) for node in nodes]
         seconds = seconds_to_first_alert(folder, nodes[0], key)
-        log = megabytes(folder / "jetstream")
+        log = megabytes(folder / "nats")
         print(f"{total} GB: nodes' disks {disk} MB, peak memory {memory} MB, log {log} MB, first alert {seconds:.1f} s")
 
 
@@ -163,4 +166,4 @@ def measure_embedded(folder: Path) -> None:
     nodes = cluster_of_three(folder)
     upload_and_open(nodes, 75)
     time.sleep(5)
-    print(f"1500 MB of files: one replica {megabytes(folder / 'jetstream')} MB, nodes {[megabytes(node.data) for node in nodes]} MB")
+    print(f"1500 MB of files: one replica {megabytes(folder / 'nats')} MB, nodes {[megabytes(node.data) for node in nodes]} MB")

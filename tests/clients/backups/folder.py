@@ -10,19 +10,11 @@ import shutil
 import time
 from pathlib import Path
 
-from harness import (
-    Server,
-    Writer,
-    format_time,
-    kill,
-    now_ms,
-    passed,
-    read_log,
-    restore_random_times,
-    spawn,
-    tool,
-    until,
-)
+from common.processes import kill, spawn
+from common.report import passed
+from common.waiting import until
+from common.writers import Writer
+from harness import Server, format_time, now_ms, read_log, restore_random_times, tool
 
 FAST = ["--interval-seconds", "1"]
 

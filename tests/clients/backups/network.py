@@ -6,13 +6,16 @@ import socket
 import struct
 import subprocess
 import sys
-import threading
 import time
 from collections import Counter
 from pathlib import Path
 
+from common.client import CLIENT
+from common.processes import run
+from common.report import passed
+from common.waiting import background, until
 from folder import FAST, start
-from harness import CLIENT, Server, passed, tool, until
+from harness import Server
 
 # Nothing listens on these ports, so each kind of traffic is known by its first packet.
 PORTS = {"push": 9001, "e-mail": 9002, "webhook": 9003, "bridge": 9004, "federation": 9005, "federation over IPv6": 9006, "DNS": 53}
@@ -30,8 +33,7 @@ class Capture:
         self.socket = socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, socket.htons(ETH_P_ALL))
         self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 8 << 20)
         self.socket.settimeout(0.2)
-        self.thread = threading.Thread(target=self.read, daemon=True)
-        self.thread.start()
+        self.thread = background(self.read)
         return self
 
     def __exit__(self, *_):
@@ -77,11 +79,10 @@ def configuration(folder):
 def create_room(live):
     """Anna has a phone and a bridge, and the room a webhook. Afterwards, Ben is signed in."""
     anna, url = live.token, f"http://127.0.0.1:{PORTS['push']}/_matrix/push/v1/notify"
-    pusher = {"kind": "http", "app_id": "a", "pushkey": "k", "app_display_name": "A", "device_display_name": "D", "lang": "en"}
-    live.call("POST", f"{CLIENT}/pushers/set", pusher | {"data": {"url": url}})
+    live.set_pusher("k", {"url": url})
     room = live.sign_in("ben").room(invite=["@anna:example.org"])
     ben, live.token = live.token, anna
-    live.call("POST", f"{CLIENT}/join/{room}", {})
+    live.join(room)
     live.token, settings = ben, {"kind": "outgoing", "name": "beds", "trigger": "text"}
     live.call("POST", "/_alphorn/v1/integrations/hooks", {"room_id": room, "url": f"http://127.0.0.1:{PORTS['webhook']}/", "settings": settings})
     return room
@@ -113,7 +114,7 @@ def control(prepare, server, room, number):
 
 def scenario(folder):
     for command in ["link set lo up", "route add local default dev lo", "-6 route add local default dev lo"]:
-        tool("ip", *command.split())
+        run("ip", *command.split())
     config = configuration(folder)
     live, target = start(folder, config)
     room = create_room(live)

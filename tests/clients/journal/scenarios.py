@@ -1,21 +1,22 @@
 """Runs the named scenarios, or all. The folder of one that fails remains, with the logs."""
 
-import json
 import os
 import random
-import shutil
-import signal
 import sys
-import tempfile
-import threading
 import time
-import traceback
-from pathlib import Path
 
-from buckets import Seaweed
-from cluster import nodes_of, start
-from harness import Server, Writer, free_port, kill, passed, processes, spawn, until
+from common import servers
+from common.buckets import Seaweed
+from common.processes import kill, passes, spawn
+from common.report import passed
+from common.servers import Nats, nodes_of, start_nodes
+from common.waiting import Failure, on_all, until
+from common.writers import Writer
 from verify import verify
+
+
+class Server(servers.Server):
+    seconds = 20
 
 
 def archive(server, target, rooms):
@@ -24,7 +25,7 @@ def archive(server, target, rooms):
     server.run("archive", "ceremony", "--out", ceremony, *(f"--officer={name}" for name in "ABCDE"))
     server.run("archive", "install", ceremony / "archive.json")
     keys = ["--manifest", ceremony / "archive.json", "--key", ceremony / "archiver.key"]
-    options = ["--server", f"http://127.0.0.1:{server.port}", "--state-dir", ceremony.with_name("archiver"), *keys]
+    options = ["--server", server.url, "--state-dir", ceremony.with_name("archiver"), *keys]
     spawn([os.environ["ALPHORN_BIN"], "archive", "run", *options], ceremony.with_name("archiver.log"))
     key = server.run("journal", "plan", "--to", target, "--interval-seconds", 1)["plan"]["public_key"]
     until("the archiver", lambda: server.run("archive", "status")["archive"]["archivers"])
@@ -48,6 +49,14 @@ def status(server):
     return server.call("GET", "/_alphorn/v1/journal/status")
 
 
+def entries_in(folder, key):
+    """Returns the entries. The verifier is a script, and exits if it finds a problem."""
+    try:
+        return verify(folder, key)
+    except SystemExit as problem:
+        raise Failure(str(problem)) from None
+
+
 def bucket(folder):
     """An attacker who has the server's access key deletes all that they can."""
     seaweed, live = Seaweed(folder), Server(folder, "live").start().sign_in()
@@ -69,7 +78,7 @@ def bucket(folder):
     live.kill()
     seaweed.rclone("delete", "--s3-versions", ":s3:locked")
     assert seaweed.rclone("copy", ":s3:locked", folder / "rescued").returncode == 0
-    assert large.rsplit("/")[-1] in judge(verify(folder / "rescued/site", key), [writer])
+    assert large.rsplit("/")[-1] in judge(entries_in(folder / "rescued/site", key), [writer])
     passed(f"SeaweedFS: after 8 kills and an attack, {found['segments']} segments have all {len(writer.messages)} messages")
 
 
@@ -104,21 +113,15 @@ def locks(folder):
 
 def cluster(folder):
     """Nodes are killed, and all of them write at the same time."""
-    port, target = free_port(), folder / "target"
-    jetstream = {"store_dir": str(folder), "sync_interval": "always", "max_file_store": 1 << 40}
-    config = {"listen": f"127.0.0.1:{port}", "max_payload": 8 << 20, "jetstream": jetstream}
-    (folder / "nats.conf").write_text(json.dumps(config, indent=1))
-    spawn([os.environ["ALPHORN_NATS_SERVER"], "-c", folder / "nats.conf"], folder / "nats.log")
+    target = folder / "target"
     target.mkdir()
-    start(nodes := nodes_of(folder, "node", port))
+    nodes = start_nodes(nodes_of(folder, Nats(folder), kind=Server))
     nodes[0].sign_in()
     writers = [Writer([node.use(nodes[0]) for node in nodes]) for _ in range(3)]
     key = archive(nodes[0], target, [writer.room for writer in writers])
     early = {uri for writer in writers for uri in list(writer.files)}
     for _ in range(10):
-        flushes = [threading.Thread(target=node.attempt, args=("journal", "flush")) for node in nodes]
-        [thread.start() for thread in flushes]
-        [thread.join() for thread in flushes]
+        on_all(nodes, lambda node: node.attempt("journal", "flush"))
     pauses = []
     for index, victim in enumerate(nodes):
         victim.kill()
@@ -129,26 +132,11 @@ def cluster(folder):
     for writer in writers:
         writer.stop()
     nodes[1].run("journal", "flush")
-    files = judge(verify(target, key), writers)
+    files = judge(entries_in(target, key), writers)
     assert files >= {uri.rsplit("/")[-1] for writer in writers for uri in writer.files if uri not in early} != set()
     count, found = sum(len(writer.messages) for writer in writers), nodes[2].run("journal", "verify")
     passed(f"{found['segments']} segments have {count} messages once; a kill paused the journal for at most {max(pauses):.1f} s")
 
 
-def passes(scenario):
-    folder = Path(tempfile.mkdtemp(prefix="journal-"))
-    try:
-        scenario(folder)
-    except (Exception, SystemExit):
-        print(f"not ok - {scenario.__name__}: see {folder}\n{traceback.format_exc()}")
-        return False
-    finally:
-        while processes:
-            kill(processes.pop())
-    shutil.rmtree(folder)
-    return True
-
-
 SCENARIOS = {one.__name__: one for one in [bucket, locks, cluster]}
-signal.signal(signal.SIGTERM, signal.default_int_handler)
-sys.exit(not all([passes(SCENARIOS[name]) for name in sys.argv[1:] or SCENARIOS]))
+sys.exit(not all([passes(name, SCENARIOS[name]) for name in sys.argv[1:] or SCENARIOS]))

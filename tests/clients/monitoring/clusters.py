@@ -2,17 +2,16 @@
 
 import http.client
 import json
-import os
 import socket
-import threading
 import time
 from contextlib import suppress
 
-from harness import CLIENT, Server, free_port, kill, spawn, until
-
-
-def in_background(work, *arguments):
-    threading.Thread(target=work, args=arguments, daemon=True).start()
+from common.client import ALERTS, CLIENT
+from common.processes import free_port
+from common.servers import Nats
+from common.waiting import background as in_background
+from common.waiting import until
+from harness import Server
 
 
 class Link:
@@ -52,22 +51,17 @@ class Site:
     """A log server and a node. With `active`, it is a standby of that site."""
 
     def __init__(self, folder, name, active=None, prefix=()):
-        port, self.name, self.leaf_port = free_port(), name, free_port()
+        self.name, self.leaf_port = name, free_port()
         self.link = active and Link(active.leaf_port)
         # With the real address, the standby site would find a way around the link.
         listener = {"listen": f"127.0.0.1:{self.leaf_port}", "advertise": "127.0.0.1:9", "compression": "off"}
         leaf = {"remotes": [{"url": f"nats://127.0.0.1:{self.link.port}"}]} if active else listener
-        jetstream = {"store_dir": str(folder / f"{name}-nats"), "domain": name}
-        config = {"server_name": name, "listen": f"127.0.0.1:{port}", "max_payload": 8 << 20, "jetstream": jetstream, "leafnodes": leaf}
-        (folder / f"{name}.conf").write_text(json.dumps(config, indent=1))
-        self.log_server = spawn([os.environ["ALPHORN_NATS_SERVER"], "-c", folder / f"{name}.conf"], folder / f"{name}-nats.log")
-        self.config = f"[cluster]\nnats = ['nats://127.0.0.1:{port}']\nsecret = 'the secret of a cluster for tests only'\n"
-        self.config += "node = 2\nsite = 'second'\n" if active else "node = 1\n"
-        self.node = Server(folder, name, self.config)
+        self.log_server = Nats(folder, f"{name}-nats", domain=name, leafnodes=leaf, jetstream={"sync_interval": "2m"})
+        self.node = Server(folder, name, "cluster.site = 'second'" if active else "").join_cluster(self.log_server, 2 if active else 1)
         self.node.prefix = prefix
         self.node.run("cluster", *(["standby", "--domain", active.name] if active else ["init"]), "--replicas", 1)
         if active:
-            spawn(self.node.use(active.node).command("serve"), self.node.log)
+            self.node.use(active.node).launch()
             until("the standby node", lambda: self.node.request("GET", f"{CLIENT}/account/whoami")[0] == 200)
         else:
             self.node.start().sign_in()
@@ -76,8 +70,8 @@ class Site:
 def cloned(folder):
     """A second node has the number of the first."""
     site = Site(folder, "cloned")
-    clone = Server(folder, "clone", site.config)
-    spawn(clone.command("serve"), clone.log)
+    clone = Server(folder, "clone").join_cluster(site.log_server, 1)
+    clone.launch()
     return [site.node, clone], ["NodeFenced"]
 
 
@@ -89,10 +83,10 @@ def lost_site(folder):
     records = first.node.run("cluster", "status")["last"]
     until("the role", lambda: second.node.metric('cluster_node_last_sequence{node="2"}') >= records)
     first.node.kill()
-    kill(first.log_server)
+    first.log_server.kill()
     step = {"audience": [{"kind": "everybody"}], "wait_seconds": 3600}
     plan = {"severity": "critical", "title": "Fire", "answers": ["Safe"], "lifetime_seconds": 86400, "steps": [step]}
-    second.node.call("POST", "/_alphorn/v1/alerts", {"plan": plan, "transaction_id": "fire"})
+    second.node.call("POST", ALERTS, {"plan": plan, "transaction_id": "fire"})
     return [first.node, second.node], ["ActiveSiteLost", "AlertsNotOnLog"]
 
 

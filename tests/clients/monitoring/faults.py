@@ -1,47 +1,36 @@
 """A real Prometheus with the unchanged rules watches a cluster and a single server, which then fail."""
 
 import json
-import os
-import subprocess
+import shutil
 import tempfile
-import threading
 import time
 import urllib.parse
-import urllib.request
 from pathlib import Path
 
-ALPHORN, NATS = os.environ["ALPHORN_BIN"], os.environ["ALPHORN_NATS_SERVER"]
+from common.client import CLIENT, NOT_YET, Client
+from common.processes import attempt, run, spawn
+from common.report import passed
+from common.servers import Nats, Server
+from common.waiting import Failure, background, until
+
 MONITORING = Path("packaging/monitoring").resolve()
 FOLDER = Path(tempfile.mkdtemp())
-PASSWORD = "correct horse battery staple"
+PROMETHEUS = Client("http://127.0.0.1:9090")
+REQUEST_S = 8
 
 
-def start(name, *command):
-    return subprocess.Popen(command, stdout=open(FOLDER / f"{name}.log", "a"), stderr=subprocess.STDOUT)
-
-
-def request(port, path, body=None, token="", method=None):
-    data = None if body is None else json.dumps(body).encode()
-    headers = {"Authorization": f"Bearer {token}"} if token else {}
-    with urllib.request.urlopen(urllib.request.Request(f"http://127.0.0.1:{port}{path}", data, headers, method=method), timeout=8) as response:
-        return response.read()
-
-
-def wait_for(what, attempt, seconds=60):
+def wait_for(what, probe, seconds=60):
     begin = time.monotonic()
-    while time.monotonic() < begin + seconds:
-        try:
-            if result := attempt():
-                print(f"ok - {what} ({time.monotonic() - begin:.0f} s)", flush=True)
-                return result
-        except OSError:
-            pass
-        time.sleep(1)
-    raise SystemExit(f"not ok - {what}; see {FOLDER}; the alerts are {alerts()}")
+    try:
+        until(what, probe, seconds, pause=1, despite=NOT_YET)
+    except Failure as failure:
+        failure.add_note(f"see {FOLDER}; the alerts are {PROMETHEUS.responds('/-/ready') and alerts()}")
+        raise
+    passed(f"{what} ({time.monotonic() - begin:.0f} s)")
 
 
 def query(expression):
-    return json.loads(request(9090, "/api/v1/query?" + urllib.parse.urlencode({"query": expression})))["data"]["result"]
+    return PROMETHEUS.call("GET", "/api/v1/query?" + urllib.parse.urlencode({"query": expression}))["data"]["result"]
 
 
 def alerts(job=".*", state="firing"):
@@ -49,51 +38,31 @@ def alerts(job=".*", state="firing"):
 
 
 def start_nats(number):
-    routes = ", ".join(f'"nats://127.0.0.1:622{other}"' for other in (1, 2, 3))
-    file = FOLDER / f"nats{number}.conf"
-    file.write_text(f"""server_name: log{number}
-listen: "127.0.0.1:422{number}"
-max_payload: 8MB
-jetstream {{ store_dir: "{FOLDER}/nats{number}", sync_interval: always }}
-cluster {{ name: alphorn, listen: "127.0.0.1:622{number}", routes: [{routes}] }}
-""")
-    return start(f"nats{number}", NATS, "--config", file)
+    routes = [f"nats://127.0.0.1:622{other}" for other in (1, 2, 3)]
+    return Nats(FOLDER, f"log{number}", port=4220 + number, cluster={"name": "alphorn", "listen": f"127.0.0.1:622{number}", "routes": routes})
 
 
 def alphorn(number):
     """Numbers 1 to 3 are the nodes of the cluster, and 4 is the single server."""
-    servers = [f"nats://127.0.0.1:422{(number + step - 1) % 3 + 1}" for step in range(3)]
-    cluster = f'[cluster]\nnats = {json.dumps(servers)}\nnode = {number}\nsecret = "{PASSWORD}"\n'
-    file = FOLDER / f"alphorn{number}.toml"
-    file.write_text(f"""server_name = "example.org"
-data_dir = "{FOLDER}/disk{number}/data"
-listeners = [{{ address = "127.0.0.1:800{number}", tls = false }}]
-calls.enabled = false
-limits.rate_limits = false
-registration.mode = "open"
-{cluster if number < 4 else ""}""")
-    return ALPHORN, "--config", file
+    server = Server(FOLDER, f"alphorn{number}", f"data_dir = '{FOLDER}/disk{number}/data'\nregistration.mode = 'open'", port=8000 + number)
+    server.seconds = REQUEST_S
+    if number in nats:
+        own_first = [nats[(number + step - 1) % 3 + 1].url for step in range(3)]
+        server.join_cluster(nats[number], number).configure(f"cluster.nats = {own_first}")
+    return server
 
 
-def keep_writing(port):
+def keep_writing(server):
     """Sends two messages a second, whatever happens to the earlier ones."""
-    account = {"username": "anna", "password": PASSWORD, "auth": {"type": "m.login.dummy"}}
-    token = json.loads(request(port, "/_matrix/client/v3/register", account))["access_token"]
-    room = json.loads(request(port, "/_matrix/client/v3/createRoom", {}, token))["room_id"]
+    room = server.register("anna").room()
 
-    def send(number):
-        try:
-            path = f"/_matrix/client/v3/rooms/{room}/send/m.room.message/{number}"
-            request(port, path, {"msgtype": "m.text", "body": "x" * 2000}, token, "PUT")
-        except OSError:
-            pass
-
-    def run():
+    def write():
         while True:
-            threading.Thread(target=send, args=[time.time_ns()], daemon=True).start()
+            path = f"{CLIENT}/rooms/{room}/send/m.room.message/{time.time_ns()}"
+            background(server.request, "PUT", path, {"msgtype": "m.text", "body": "x" * 2000})
             time.sleep(0.5)
 
-    threading.Thread(target=run, daemon=True).start()
+    background(write)
 
 
 def start_prometheus():
@@ -104,7 +73,7 @@ def start_prometheus():
     ]
     config = {"global": {"scrape_interval": "15s"}, "rule_files": [str(MONITORING / "alerts.yml")], "scrape_configs": scrapes}
     (FOLDER / "prometheus.yml").write_text(json.dumps(config))
-    start("prometheus", "prometheus", f"--config.file={FOLDER}/prometheus.yml", f"--storage.tsdb.path={FOLDER}/series")
+    spawn(["prometheus", f"--config.file={FOLDER}/prometheus.yml", f"--storage.tsdb.path={FOLDER}/series"], FOLDER / "prometheus.log")
 
 
 def check_dashboard():
@@ -116,22 +85,24 @@ def check_dashboard():
     return empty - {"Alerts that fire"} == expected
 
 
-subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+run("ip", "link", "set", "lo", "up")
 (FOLDER / "disk4").mkdir()
-subprocess.run(["mount", "-t", "tmpfs", "-o", "size=200m", "tmpfs", FOLDER / "disk4"], check=True)
+run("mount", "-t", "tmpfs", "-o", "size=200m", "tmpfs", FOLDER / "disk4")
 nats = {number: start_nats(number) for number in (1, 2, 3)}
-wait_for("the log is created", lambda: start("init", *alphorn(1), "cluster", "init").wait() == 0)
-servers = {number: start(f"alphorn{number}", *alphorn(number), "serve") for number in (1, 2, 3, 4)}
-wait_for("the servers are ready", lambda: all(request(8000 + number, "/ready") for number in servers))
-keep_writing(8001)
-keep_writing(8004)
+servers = {number: alphorn(number) for number in (1, 2, 3, 4)}
+wait_for("the log is created", lambda: servers[1].attempt("cluster", "init").returncode == 0)
+for server in servers.values():
+    server.launch()
+wait_for("the servers are ready", lambda: all(server.responds("/ready") for server in servers.values()))
+keep_writing(servers[1])
+keep_writing(servers[4])
 start_prometheus()
 wait_for("the queries of the dashboard have results", check_dashboard, 120)
 wait_for("no alert fires while everything works", lambda: not alerts())
 
 servers[3].kill()
 nats[3].kill()
-subprocess.run(["dd", "if=/dev/zero", f"of={FOLDER}/disk4/filling", "bs=1M"], capture_output=True, check=False)
+attempt("dd", "if=/dev/zero", f"of={FOLDER}/disk4/filling", "bs=1M")
 wait_for("a full disk: AlphornStorageFull and AlphornNotWritable", lambda: alerts("alphorn-single") >= {"AlphornStorageFull", "AlphornNotWritable"}, 180)
 (FOLDER / "disk4/filling").unlink()
 wait_for("a killed machine: AlphornNodeDown", lambda: "AlphornNodeDown" in alerts("alphorn-cluster"), 180)
@@ -146,9 +117,9 @@ wait_for("a lost majority: AlphornNotWritable", lambda: "AlphornNotWritable" in 
 burns = 'ALERTS{alertname="AlphornBudgetBurnsFast", job="alphorn-cluster", objective="writes", alertstate="firing"}'
 wait_for("failing writes: AlphornBudgetBurnsFast", lambda: query(burns), 240)
 wait_for("the cluster still counts as readable", lambda: "AlphornDown" not in alerts("alphorn-cluster", ".*"), 1)
-start_nats(2)
-start_nats(3)
-start("alphorn3", *alphorn(3), "serve")
+nats[2].start()
+nats[3].start()
+servers[3].launch()
 faults = {"AlphornNotWritable", "AlphornNodeDown", "AlphornReplicaMissing"}
 wait_for("after the repair, the alerts end", lambda: not alerts("alphorn-cluster", ".*") & faults, 180)
-subprocess.run(["rm", "-rf", FOLDER], capture_output=True, check=False)
+shutil.rmtree(FOLDER, ignore_errors=True)
