@@ -1,12 +1,13 @@
 """Puts the same loads on Alphorn, on other builds of it, and on Synapse with PostgreSQL, one after the other."""
 
-import os
+import signal
 import subprocess
 import sys
 import tempfile
 from pathlib import Path
 
-from servers import SERVER_NAME, Processes, free_port, start_postgres, start_synapse
+from common.processes import free_port, kill_all
+from servers import alphorn, start_postgres, start_synapse
 
 SEND = "send --seconds 8 --warmup 2"
 LOADS = {
@@ -15,21 +16,7 @@ LOADS = {
     "32 senders": f"{SEND} --senders 32 --rooms 8 --users 100",
     "32 senders, 32 readers": f"{SEND} --senders 32 --rooms 8 --users 100 --readers 4",
 }
-
-
-def start_alphorn(processes, program, port):
-    config = Path(processes.folder, f"{port}.toml")
-    config.write_text(f"""server_name = "{SERVER_NAME}"
-data_dir = "{processes.folder}/{port}"
-listeners = [{{ address = "127.0.0.1:{port}", tls = false }}]
-calls.listen = "127.0.0.1:0"
-registration.mode = "open"
-limits.rate_limits = false
-passwords = {{ memory_kib = 64, iterations = 1 }}
-""")
-    environment = {key: value for key, value in os.environ.items() if not key.startswith("ALPHORN_")}
-    processes.start(str(port), [program, "serve", "--config", config], port, env=environment)
-    return str(port)
+SETTINGS = "registration.mode = 'open'"
 
 
 def measure(bench, title, process, port):
@@ -39,21 +26,20 @@ def measure(bench, title, process, port):
         subprocess.run([bench, *target, *load.split()], check=True)
 
 
-def main(program, bench, *others):
-    with tempfile.TemporaryDirectory() as folder:
-        processes = Processes(folder)
+def main(bench, *others):
+    with tempfile.TemporaryDirectory() as name:
+        folder = Path(name)
         try:
-            for one in [program, *others]:
-                port = free_port()
-                name = start_alphorn(processes, os.path.abspath(one), port)
-                measure(bench, one, processes.running[name], port)
-                processes.stop(name)
+            for number, program in enumerate([None, *others]):
+                server = alphorn(folder, f"alphorn{number}", settings=SETTINGS, program=program).start()
+                measure(bench, server.program, server.process, server.port)
+                server.stop()
+
             port = free_port()
-            start_synapse(processes, port, start_postgres(processes))
-            measure(bench, "Synapse", processes.running["synapse"], port)
+            synapse, _ = start_synapse(folder, port, start_postgres(folder))
+            measure(bench, "Synapse", synapse, port)
         finally:
-            for name in reversed(list(processes.running)):
-                processes.stop(name)
+            kill_all(folder, signal.SIGTERM)
 
 
 if __name__ == "__main__":

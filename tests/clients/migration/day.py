@@ -15,17 +15,13 @@ import tempfile
 import time
 from pathlib import Path
 
-from servers import Alphorn, Processes, free_port, request, start_synapse
+from common.processes import free_port, kill_all
+from common.waiting import until
+from servers import alphorn, start_synapse
 from ward import Ward
 
-SETTINGS = """[calls]
-listen = "127.0.0.1:0"
-[registration]
-mode = "open"
-[passwords]
-memory_kib = 64
-iterations = 1
-"""
+SETTINGS = "registration.mode = 'open'"
+COMPACTION_S = 600
 WARM_UP = 20
 CHECKSUM_BYTES = 5
 
@@ -81,14 +77,13 @@ def two_days_later(server):
     """Starts the server, and returns a function that says whether it has compacted its log since."""
     [library] = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
     server.environment |= {"LD_PRELOAD": library, "FAKETIME": "+2d", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
-    log = Path(server.processes.folder, f"{server.name}.log")
-    log.write_text("")
+    server.log.write_text("")
     server.start()
-    deadline = time.monotonic() + 600
+    deadline = time.monotonic() + COMPACTION_S
 
     def is_done():
         assert time.monotonic() < deadline, "the log is not compacted"
-        return "log compacted" in log.read_text()
+        return "log compacted" in server.log.read_text()
 
     return is_done
 
@@ -105,24 +100,23 @@ def measure_sending(server, ward, path):
             ward.people[0].say(ward.room)
             times[is_compacting].append((time.perf_counter() - start) * 1000)
             time.sleep(0.002)
-    server.processes.stop(server.name)
+    server.stop()
     usual, during = (statistics.quantiles(one, n=100)[98] for one in times.values())
     print(f"p99 of sending: {usual:.2f} ms, and {during:.2f} ms during compaction ({len(times[True])} messages)")
 
 
 def measure_compaction(server, ward, path, messages):
-    shutil.copytree(server.data_dir, f"{server.data_dir}.whole")
+    shutil.copytree(server.data, f"{server.data}.whole")
     measure_sending(server, ward, path)
-    shutil.rmtree(server.data_dir)
-    os.rename(f"{server.data_dir}.whole", server.data_dir)
+    shutil.rmtree(server.data)
+    os.rename(f"{server.data}.whole", server.data)
     is_done = two_days_later(server)
     time.sleep(8)
-    process = server.processes.running[server.name]
+    process = server.process
     start = cpu_ms(process)
-    while not is_done():
-        time.sleep(0.1)
+    until("the compaction", is_done, COMPACTION_S)
     print(f"processor time of compaction: {(cpu_ms(process) - start) / messages:.2f} ms a message")
-    server.processes.stop(server.name)
+    server.stop()
 
 
 def timed(title, work):
@@ -134,13 +128,12 @@ def timed(title, work):
 
 def restore(server, source):
     server.run("restore", source)
-    server.start()
-    assert request(server.url, "GET", "/ready")[0] == 200
+    server.start(pause=0.01)
 
 
 def measure_restores(server):
-    folder, processes = server.data_dir, server.processes
-    copy = Alphorn(server.command[0], processes, f"{server.name}.copy", server.port, SETTINGS)
+    folder = server.data
+    copy = alphorn(folder.parent, f"{folder.name}.copy", server.port, SETTINGS, server.program)
     command = ["dd", f"if={folder}/alphorn.db", f"of={folder}.db", "bs=1M", "conv=fsync", "status=none"]
     timed(f"copying {os.path.getsize(f'{folder}/alphorn.db') // 10**6} MB", lambda: subprocess.run(command, check=True))
     server.run("backup", f"{folder}.backup")
@@ -148,37 +141,37 @@ def measure_restores(server):
     os.mkdir(f"{folder}.target")
     server.run("backup", "plan", "--to", f"{folder}.target", "--keys", f"{folder}.keys")
     server.run("backup", "status", "--wait")
-    processes.stop(server.name)
+    server.stop()
     copy.environment = server.environment
     for kind, source in (("single", f"{folder}.backup"), ("continuous", f"--key={folder}.keys/recovery.key")):
         timed(f"restore of a {kind} backup, and start", functools.partial(restore, copy, source))
-        processes.stop(copy.name)
-        shutil.rmtree(copy.data_dir)
+        copy.stop()
+        shutil.rmtree(copy.data)
 
 
 def measure_upgrade(server, program):
-    server.command[0] = os.path.abspath(program)
+    server.program = os.path.abspath(program)
     timed("upgrade", lambda: server.run("store", "new-epoch"))
     server.run("store", "check")
     timed("rebuild of all tables", lambda: server.run("store", "rebuild"))
 
 
-def measure_churn(processes, program, count):
-    server = Alphorn(os.path.abspath(program), processes, "churn", free_port(), SETTINGS)
+def measure_churn(folder, program, count):
+    server = alphorn(folder, "churn", None, SETTINGS, program)
     server.start()
     ward = Ward(server.port, is_plain=True)
     events = [ward.people[0].say(ward.room) for _ in range(WARM_UP + count // (2 * len(ward.people) - 2) + 1)]
     for part in (events[:WARM_UP], events[WARM_UP:]):
         added = ward.churn(part)
-        processes.stop(server.name)
+        server.stop()
         print(f"after {added} read marks and keys: {server.run('store', 'compact', '--keep-hours', '0')}", flush=True)
         server.start()
 
 
-def measure_alphorn(processes, program, options, compacts):
+def measure_alphorn(folder, program, options, compacts):
     port, messages = free_port(), options.messages
-    server = Alphorn(os.path.abspath(program), processes, str(port), port, SETTINGS)
-    path = f"{server.data_dir}/alphorn.db"
+    server = alphorn(folder, str(port), port, SETTINGS, program)
+    path = f"{server.data}/alphorn.db"
     server.start()
     ward = Ward(port, options.plain)
     ward.work(WARM_UP)
@@ -186,12 +179,12 @@ def measure_alphorn(processes, program, options, compacts):
     kinds = {}
     by_fact(path, kinds)
     if compacts:
-        processes.stop(server.name)
+        server.stop()
         server.run("store", "compact", "--keep-hours", "0")
         server.start()
     facts = by_fact(path, kinds)
-    tables = work(ward, processes.running[server.name], path, messages)
-    processes.stop(server.name)
+    tables = work(ward, server.process, path, messages)
+    server.stop()
     show("records", by_fact(path, kinds), facts, messages)
     show_checksums(path)
     if compacts:
@@ -216,27 +209,27 @@ def main():
     parser.add_argument("--plain", action="store_true", help="without key backups, dehydrated devices and m.fully_read")
     parser.add_argument("--churn", type=int, help="instead, adds this many read marks and delivered keys")
     options = parser.parse_args()
-    with tempfile.TemporaryDirectory() as folder:
-        processes = Processes(folder)
+    with tempfile.TemporaryDirectory() as name:
+        folder = Path(name)
         try:
             if options.churn:
-                measure_churn(processes, options.program, options.churn)
+                measure_churn(folder, options.program, options.churn)
                 return
             print("# Alphorn")
-            measure_alphorn(processes, options.program, options, compacts=True)
+            measure_alphorn(folder, options.program, options, compacts=True)
             if options.baseline:
                 print("# Baseline")
-                measure_alphorn(processes, options.baseline, options, compacts=False)
+                measure_alphorn(folder, options.baseline, options, compacts=False)
             if options.synapse_messages:
                 print("# Synapse with SQLite")
                 port = free_port()
-                start_synapse(processes, port, None)
+                synapse, _ = start_synapse(folder, port, None)
                 ward = Ward(port, options.plain)
                 ward.work(WARM_UP)
                 ward.settle()
-                work(ward, processes.running["synapse"], f"{folder}/homeserver.db", options.synapse_messages)
+                work(ward, synapse, f"{folder}/homeserver.db", options.synapse_messages)
         finally:
-            processes.stop_all()
+            kill_all(folder)
 
 
 if __name__ == "__main__":

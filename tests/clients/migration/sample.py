@@ -7,13 +7,12 @@ from urllib.parse import quote
 
 import signedjson.key
 import signedjson.sign
-
-from report import ensure
-from servers import SERVER_NAME, request
+from common.client import CLIENT, request
+from common.report import ensure
+from servers import SERVER_NAME
 
 # NFKC turns the ligature into two letters, and combines the accent.
 PASSWORD = "Zu\u0308rich \ufb01ne café"
-CLIENT = "/_matrix/client/v3"
 # What differs between two correct servers.
 VARIABLE = {"unsigned", "age", "user_id", "replaces_state", "prev_content", "redacted_because", "etag", "start", "end",
             "last_seen_ts", "last_seen_ip", "last_seen_user_agent", "added_at"}
@@ -47,9 +46,17 @@ class Sample:
         self.add_keys()
         self.add_rooms()
 
+    def exchange(self, method, path, token, body):
+        """Returns the status and the body, which is parsed if it is JSON. The only files are plain text."""
+        headers = {"Authorization": f"Bearer {token}"} if token else {}
+        if isinstance(body, bytes):
+            headers["Content-Type"] = "text/plain"
+        response = request(method, self.url + path, body, headers)
+        return response.status, response.json() if response.body.startswith((b"{", b"[")) else response.body.decode()
+
     def call(self, user, method, path, body=None):
         path = path if path.startswith("/_") else CLIENT + path
-        status, response = request(self.url, method, path, user and user["access_token"], body)
+        status, response = self.exchange(method, path, user and user["access_token"], body)
         ensure(status == 200, f"{method} {path}: {status} {response}")
         return response
 
@@ -159,7 +166,7 @@ class Sample:
         self.sync_token = self.call(self.dirk, "GET", "/sync")["next_batch"]
         for user, method, path, body in self.questions:
             path = path if path.startswith("/_") else CLIENT + path
-            status, response = request(self.url, method, path, user["access_token"], body)
+            status, response = self.exchange(method, path, user["access_token"], body)
             response = stable(response) if status == 200 else {"errcode": response["errcode"]}
             self.answers.append({"token": user["access_token"], "method": method, "path": path, "body": body,
                                  "status": status, "response": response})
@@ -167,7 +174,7 @@ class Sample:
     def compare_answers(self):
         differences = []
         for answer in self.answers:
-            status, found = request(self.url, answer["method"], answer["path"], answer["token"], answer["body"])
+            status, found = self.exchange(answer["method"], answer["path"], answer["token"], answer["body"])
             if status != answer["status"] or not contains(found, answer["response"]):
                 differences.append(f"{answer['path']}\nexpected {answer['status']} {answer['response']}\nfound {status} {stable(found)}")
         ensure(not differences, "\n".join(differences))

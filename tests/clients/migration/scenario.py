@@ -4,16 +4,17 @@ import argparse
 import asyncio
 import os
 import pathlib
+import signal
 import subprocess
 import sys
 import tempfile
 
 import nio
-
-from report import Aborted, Report, ensure
+from common.processes import free_port, kill_all, stop
+from common.report import Aborted, Report, ensure
+from nio_user import TestUser, expect
 from sample import PASSWORD, Sample
-from servers import Alphorn, Processes, free_port, start_cluster, start_postgres, start_synapse
-from test_user import TestUser, expect
+from servers import alphorn, start_cluster, start_postgres, start_synapse
 
 
 async def sync(user):
@@ -45,15 +46,15 @@ def contents(folder):
 
 
 class Scenario:
-    def __init__(self, options, processes):
-        self.options, self.processes, self.folder, self.port = options, processes, processes.folder, free_port()
+    def __init__(self, options, folder):
+        self.options, self.folder, self.port = options, folder, free_port()
         self.url = f"http://127.0.0.1:{self.port}"
         self.users = [TestUser(self.url, name, PASSWORD, f"{self.folder}/{name}") for name in ["anna", "ben", "cleo"]]
         self.words = [os.urandom(6).hex() for _ in range(5)]
 
     async def use_synapse(self):
-        database = start_postgres(self.processes) if self.options.postgres else None
-        self.config = start_synapse(self.processes, self.port, database)
+        database = start_postgres(self.folder) if self.options.postgres else None
+        self.synapse, self.config = start_synapse(self.folder, self.port, database)
         self.sample = Sample(self.url)
 
     async def talk_before(self):
@@ -75,9 +76,9 @@ class Scenario:
 
     async def import_early(self):
         if self.options.cluster:
-            self.importer, self.server = start_cluster(self.options.program, self.processes, self.options.cluster, self.port)
+            self.importer, self.server = start_cluster(self.folder, self.port)
         else:
-            self.importer = self.server = Alphorn(self.options.program, self.processes, "alphorn", self.port)
+            self.importer = self.server = alphorn(self.folder, "alphorn", self.port)
         rehearsed, imported = self.run_import("--rehearse"), self.run_import()
         ensure(imported["events"] > 0 and rehearsed == imported, f"rehearsed {rehearsed}, imported {imported}")
 
@@ -89,7 +90,7 @@ class Scenario:
     async def stop_sample(self):
         self.sample.change()
         self.sample.note_answers()
-        self.processes.stop("synapse")
+        stop(self.synapse)
 
     async def move(self):
         if self.options.cluster:
@@ -127,7 +128,7 @@ class Scenario:
 
     async def export_twice(self):
         self.server.run("export", f"{self.folder}/one")
-        other = Alphorn(self.options.program, self.processes, "other", free_port())
+        other = alphorn(self.folder, "other")
         other.run("import", "alphorn", f"{self.folder}/one")
         other.run("export", f"{self.folder}/two")
         one, two = contents(f"{self.folder}/one"), contents(f"{self.folder}/two")
@@ -137,7 +138,7 @@ class Scenario:
     async def view_slack_export(self):
         self.server.run("export", "--format", "slack", f"{self.folder}/slack.zip")
         viewer = [f"{os.path.dirname(sys.executable)}/slack-export-viewer", "-z", "slack.zip", "--html-only", "--no-browser"]
-        result = subprocess.run(viewer, cwd=self.folder, capture_output=True, env={**os.environ, "TMPDIR": self.folder})
+        result = subprocess.run(viewer, cwd=self.folder, capture_output=True, env={**os.environ, "TMPDIR": str(self.folder)})
         ensure(result.returncode == 0, result.stderr.decode())
         page = pathlib.Path(f"{self.folder}/html_output/channel/ward-12/index.html").read_text()
         for text in ["Carla Müller", "Who is on call?", "Thread Reply:", "I am", "👍", "rota.txt"]:
@@ -145,13 +146,13 @@ class Scenario:
         ensure("deleted secret" not in page, "the viewer shows a deleted message")
 
 
-async def run(options, processes):
-    report, scenario = Report(), Scenario(options, processes)
+async def run(options, folder):
+    report, scenario = Report(), Scenario(options, folder)
     try:
         await report.require("people use Synapse", scenario.use_synapse())
         if options.fixture:
             await report.require("Synapse stops", scenario.stop_sample())
-            scenario.sample.save(f"{processes.folder}/homeserver.db", options.fixture)
+            scenario.sample.save(f"{folder}/homeserver.db", options.fixture)
             return report.finish()
         await report.require("two clients exchange an encrypted message", scenario.talk_before())
         await report.require("an import while Synapse runs does what its rehearsal said", scenario.import_early())
@@ -168,22 +169,23 @@ async def run(options, processes):
     finally:
         for user in scenario.users:
             await user.stop()
-        processes.stop_all()
+        kill_all(folder, signal.SIGTERM)
     return report.finish()
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("program", type=os.path.abspath, help="the program alphorn")
     parser.add_argument("--postgres", action="store_true", help="let Synapse use PostgreSQL (Debian's package)")
     parser.add_argument("--cluster", metavar="NATS_SERVER", help="import through one node of a cluster, and use another")
     parser.add_argument("--keep", metavar="DIR", type=os.path.abspath, help="keep all data and logs in this new folder")
     parser.add_argument("--fixture", metavar="DIR", help="only write Synapse's data for the tests in tests/capabilities")
     options = parser.parse_args()
+    if options.cluster:
+        os.environ["ALPHORN_NATS_SERVER"] = options.cluster
     with tempfile.TemporaryDirectory() as temporary:
         if options.keep:
             os.mkdir(options.keep)
-        return 0 if asyncio.run(run(options, Processes(options.keep or temporary))) else 1
+        return 0 if asyncio.run(run(options, pathlib.Path(options.keep or temporary))) else 1
 
 
 if __name__ == "__main__":

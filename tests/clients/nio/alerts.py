@@ -1,36 +1,18 @@
 """A device that signs in after an alert was raised answers it, by reaction and by reply."""
 
-import hmac
-
-import aiohttp
-
-from report import ensure, wait_until
-from test_user import TestUser
-
-ALERTS = "/_alphorn/v1/alerts"
-REGISTER = "/_synapse/admin/v1/register"
-
-
-async def request(method, url, token=None, body=None):
-    """Returns the JSON of a successful request."""
-    headers = {"Authorization": f"Bearer {token}"} if token else {}
-    async with aiohttp.request(method, url, headers=headers, json=body) as response:
-        ensure(response.status == 200, f"{method} {url}: {await response.text()}")
-        return await response.json()
+from common.client import ALERTS, Client
+from common.report import ensure, wait_until
+from nio_user import TestUser
 
 
 async def raise_alert(sender, recipient, secret):
-    """Lets a new administrator permit the sender to alert, and returns the URL of the alert's board."""
-    url, name = sender.url, f"admin-of-{sender.name}"
-    nonce = (await request("GET", url + REGISTER))["nonce"]
-    mac = hmac.new(secret.encode(), "\0".join([nonce, name, sender.password, "admin"]).encode(), "sha1").hexdigest()
-    account = {"nonce": nonce, "username": name, "password": sender.password, "admin": True, "mac": mac}
-    admin = await request("POST", url + REGISTER, body=account)
-    await request("PUT", f"{url}{ALERTS}/roles/{sender.id}", admin["access_token"], {"sender": "urgent"})
+    """Lets a new administrator permit the sender to alert, and returns the path of the alert's board."""
+    admin = Client(sender.url).register_administrator(f"admin-of-{sender.name}", secret)
+    await admin.ask("PUT", f"{ALERTS}/roles/{sender.id}", {"sender": "urgent"})
     steps = [{"audience": [{"kind": "person", "id": recipient.id}], "wait_seconds": 600}]
     plan = {"severity": "urgent", "title": "Fire", "answers": ["Yes", "No"], "steps": steps, "lifetime_seconds": 900}
-    alert = await request("POST", url + ALERTS, sender.client.access_token, {"transaction_id": "1", "plan": plan})
-    return f"{url}{ALERTS}/{alert['id']}"
+    alert = await sender.plain().ask("POST", ALERTS, {"transaction_id": "1", "plan": plan})
+    return f"{ALERTS}/{alert['id']}"
 
 
 async def wait_for_message(user, text):
@@ -54,6 +36,6 @@ async def answer_alert(sender, recipient, secret):
     ]:
         await device.send(room, content, event_type)
         await wait_for_message(device, f"Your answer: {answer}")
-        found = (await request("GET", board, sender.client.access_token))["answer_counts"]
+        found = (await sender.plain().ask("GET", board))["answer_counts"]
         ensure(found == counts, f"the board counts {found}")
     await device.stop()

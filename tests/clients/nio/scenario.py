@@ -6,16 +6,16 @@ import os
 import secrets
 import sys
 import tempfile
+from urllib.parse import urlencode
 
-import aiohttp
 import nio
+from alerts import answer_alert
+from common.client import CLIENT
+from common.report import Aborted, Report, ensure, wait_until
 from nio.api import RelationshipType
 from nio.crypto import decrypt_attachment
 from nio.crypto.sas import SasState
-
-from alerts import answer_alert
-from test_user import TestUser, expect
-from report import Aborted, Report, ensure, wait_until
+from nio_user import TestUser, expect
 
 
 def is_encrypted(user, room_id):
@@ -212,13 +212,7 @@ async def pagination(alice, bob, room_id):
 
 async def raw_sync(user, since, **query):
     """Sends a `/sync` request directly, because nio would use its token for the next one."""
-    url = f"{user.url}/_matrix/client/v3/sync"
-    headers = {"Authorization": f"Bearer {user.client.access_token}"}
-    async with aiohttp.ClientSession() as http:
-        async with http.get(url, headers=headers, params={"since": since, "timeout": "0", **query}) as response:
-            body = await response.json()
-            ensure(response.status == 200, f"/sync returned {response.status}: {body}")
-            return body
+    return await user.plain().ask("GET", f"{CLIENT}/sync?" + urlencode({"since": since, "timeout": 0, **query}))
 
 
 async def old_token(alice, bob, room_id):
@@ -284,10 +278,8 @@ async def leave(alice, bob, room_id):
     ensure(own == ["leave"], f"the timeline contains the own memberships {own}")
     await wait_until("alice to see that bob left", lambda: bob.id not in alice.client.rooms[room_id].users)
     content = {"msgtype": "m.text", "body": "still here?"}
-    path = f"{bob.url}/_matrix/client/v3/rooms/{room_id}/send/m.room.message/after"
-    headers = {"Authorization": f"Bearer {bob.client.access_token}"}
-    async with aiohttp.ClientSession() as http, http.put(path, json=content, headers=headers) as response:
-        body = await response.json()
+    response = bob.plain().request("PUT", f"{CLIENT}/rooms/{room_id}/send/m.room.message/after", content)
+    body = response.json()
     ensure((response.status, body.get("errcode")) == (403, "M_FORBIDDEN"), f"sending returned {response.status} {body}")
     expect(await bob.client.room_forget(room_id), nio.RoomForgetResponse)
 
