@@ -1,27 +1,41 @@
 """What is outside the cluster: a load balancer, the watcher in a network namespace of its own, and a capture of its packets."""
 
+import json
 import os
 import re
 import select
 import socket
 import struct
-import subprocess
 import threading
 import time
 
-from machines import BRIDGE, NETWORK, host
-from people import request
+from common.client import PASSWORD, Client
+from common.debian import BRIDGE, NETWORK, wait_for
+from common.processes import kill, run, spawn
+from common.waiting import background
 
 PUBLIC_ADDRESS = f"{NETWORK}.254"
 PUBLIC_URL = f"http://{PUBLIC_ADDRESS}:8008"
 WATCHER = f"{BRIDGE}w"
-PASSWORD = "correct horse battery staple"
 MESSAGE = re.compile(rb"^PUT \S+/send/m.room.message/(public|direct)-(\d+) ")
 SO_TIMESTAMPNS = 35
 
 
-def in_background(function, *arguments):
-    threading.Thread(target=function, args=arguments, daemon=True).start()
+class Person(Client):
+    """Uses the public address, and repeats a request while no node can serve it."""
+
+    seconds = 30
+
+    def __init__(self, name):
+        super().__init__(f"http://{PUBLIC_ADDRESS}:8008")
+        self.register(name)
+
+    def call(self, method, path, body=None):
+        def served():
+            response = self.request(method, path, body)
+            return response.status not in (0, 429, 503) and response.require(method, path)
+
+        return json.loads(wait_for(path, served))
 
 
 class LoadBalancer:
@@ -34,17 +48,17 @@ class LoadBalancer:
         # What is subtracted from the pause in the watcher's reports.
         self.hidden_ms = 0
         for machine in machines:
-            in_background(self.check, machine)
-        in_background(self.accept, socket.create_server((PUBLIC_ADDRESS, 8008)))
+            background(self.check, machine)
+        background(self.accept, socket.create_server((PUBLIC_ADDRESS, 8008)))
 
     def check(self, machine):
         while True:
-            (self.ready.add if request(machine, "GET", "/ready", timeout=2)[0] == 200 else self.ready.discard)(machine)
+            (self.ready.add if machine.responds("/ready", seconds=2) else self.ready.discard)(machine)
             time.sleep(0.5)
 
     def accept(self, listener):
         while True:
-            in_background(self.serve, listener.accept()[0])
+            background(self.serve, listener.accept()[0])
 
     def connect(self):
         for machine in sorted(self.machines, key=lambda machine: machine not in self.ready):
@@ -81,41 +95,42 @@ class LoadBalancer:
             client.close()
 
 
-class Watcher:
-    def __init__(self, folder, machines):
-        self.folder, self.machines, self.process = folder, machines, None
-        host("ip", "netns", "add", WATCHER)
-        host("ip", "link", "add", WATCHER, "type", "veth", "peer", "name", "eth0", "netns", WATCHER)
-        host("ip", "link", "set", WATCHER, "master", BRIDGE, "up")
-        host("ip", "-netns", WATCHER, "addr", "add", f"{NETWORK}.200/24", "dev", "eth0")
-        host("ip", "-netns", WATCHER, "link", "set", "eth0", "up")
-
-    def start(self, token):
-        self.kill()
-        (self.folder / "watch.toml").write_text(
-            f"""data_dir = "{self.folder}/watcher"
-public_base_url = "{PUBLIC_URL}"
+def watcher_settings(folder, nodes, token):
+    return f"""data_dir = "{folder}/watcher"
+public_base_url = "http://{PUBLIC_ADDRESS}:8008"
 alerts.sms_prefixes = ["+417"]
 alerts.sms_gateways = [{{ name = "None", url = "http://{PUBLIC_ADDRESS}:9/", format = "form", body = "to={{digits}}&text={{text}}" }}]
 [watch]
-nodes = {[f"http://{machine.address}:8008" for machine in self.machines]}
+nodes = {[node.url for node in nodes]}
 token = "{token}"
 recipients = ["+41795550100"]
 username = "judge"
 password = "{PASSWORD}"
 """
-        )
+
+
+class Watcher:
+    def __init__(self, folder, machines):
+        self.folder, self.machines, self.process = folder, machines, None
+        run("ip", "netns", "add", WATCHER)
+        run("ip", "link", "add", WATCHER, "type", "veth", "peer", "name", "eth0", "netns", WATCHER)
+        run("ip", "link", "set", WATCHER, "master", BRIDGE, "up")
+        run("ip", "-netns", WATCHER, "addr", "add", f"{NETWORK}.200/24", "dev", "eth0")
+        run("ip", "-netns", WATCHER, "link", "set", "eth0", "up")
+
+    def start(self, token):
+        self.kill()
+        (self.folder / "watch.toml").write_text(watcher_settings(self.folder, self.machines, token))
         command = ["ip", "netns", "exec", WATCHER, os.environ["ALPHORN_BIN"], "watch", "--config", self.folder / "watch.toml"]
-        self.process = subprocess.Popen(command, stderr=open(self.folder / "watcher.log", "a"))
+        self.process = spawn(command, self.folder / "watcher.log")
 
     def kill(self):
         if self.process:
-            self.process.kill()
-            self.process.wait()
+            kill(self.process)
 
     def end(self):
         self.kill()
-        host("ip", "netns", "del", WATCHER)
+        run("ip", "netns", "del", WATCHER)
 
 
 class Capture:

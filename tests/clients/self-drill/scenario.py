@@ -2,20 +2,22 @@
 
 import json
 import re
-import signal
 import socket
 import sys
 import tempfile
 import time
 import urllib.parse
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, contextmanager
+from contextlib import contextmanager
 from pathlib import Path
 
-import machines as harness
-from machines import BRIDGE, Machine, build_packages, host, wait_for
-from outside import PASSWORD, PUBLIC_ADDRESS, PUBLIC_URL, Capture, LoadBalancer, Watcher
-from people import CLIENT, request
+from common import debian
+from common.client import CLIENT, Client
+from common.debian import BRIDGE, build_packages, wait_for
+from common.processes import end_of, run
+from common.report import passed
+from common.waiting import on_all
+from outside import PUBLIC_URL, Capture, LoadBalancer, Person, Watcher
 
 DRILLS = "/_alphorn/v1/drills"
 KINDS = ["drain_node", "kill_node", "kill_leader"]
@@ -23,7 +25,7 @@ TOLERANCE_SECONDS = 0.3
 # Six processes share the test machine, so the limits are higher than the reference values.
 PLAN = "--notice 1s --call-participants 0 --usual-pause drain-node=10 --usual-pause kill-node=10 --usual-pause kill-leader=15"
 # The watcher has to work with the default rate limits.
-harness.CONFIGURATION = f"""data_dir = "/var/lib/alphorn"
+CONFIGURATION = f"""data_dir = "/var/lib/alphorn"
 public_base_url = "{PUBLIC_URL}"
 listeners = [{{ address = "0.0.0.0:8008", tls = false }}]
 registration.mode = "open"
@@ -32,38 +34,21 @@ cluster.leave_seconds = 2
 """
 
 
-def passed(text):
-    print(f"ok - {text}")
-
-
-def on_all(machines, action):
-    with ThreadPoolExecutor() as pool:
-        return list(pool.map(action, machines))
-
-
 def process_of(machine, service):
     return machine.run(f"systemctl show --value --property MainPID {service}").strip()
 
 
-def has_log_server(machine):
-    return machine.attempt("grep --quiet --no-messages --line-regexp nats-server /proc/[0-9]*/comm")[0]
-
-
 class Site:
-    address = PUBLIC_ADDRESS
-
     def __init__(self, machines, watcher):
-        self.machines, self.first, self.watcher, self.tokens = machines, machines[0], watcher, {}
-        self.first.run("echo 'alphorn alphorn/server-name string example.org' | debconf-set-selections")
+        self.machines, self.first, self.watcher = machines, machines[0], watcher
+        self.first.set_server_name()
         self.first.install("this")
         for machine, token in zip(machines[1:], self.first.json(f"cluster create --address {self.first.address}")["tokens"]):
             machine.install("this")
             machine.run(f"alphorn cluster join {self.first.address} --token {token}")
         wait_for("all replicas", lambda: self.first.json("cluster status").get("any_machine_can_fail"))
         self.balancer = LoadBalancer(machines)
-        for name in ["anna", "mirjam", "ben", "judge"]:
-            account = {"username": name, "password": PASSWORD, "auth": {"type": "m.login.dummy"}}
-            self.tokens[name] = self.call(None, "POST", f"{CLIENT}/register", account)["access_token"]
+        self.people = {name: Person(name) for name in ["anna", "mirjam", "ben", "judge"]}
         self.first.run("alphorn user admin anna && alphorn alert roles ben --sender information")
         self.first.run("alphorn alert roles mirjam --sender critical --officer --planner")
         step = {"audience": [{"kind": "person", "id": "@mirjam:example.org"}], "wait_seconds": 3600}
@@ -77,14 +62,7 @@ class Site:
         on_all(machines, lambda machine: machine.attempt("alphorn backup status --wait"))
 
     def call(self, name, method, path, body=None):
-        """Repeats the request while the cluster cannot serve it."""
-
-        def attempt():
-            status, response = request(self, method, path, self.tokens.get(name), body, timeout=30)
-            assert status in (0, 200, 429, 503), f"{method} {path}: {status} {response}"
-            return status == 200 and [response]
-
-        return wait_for(path, attempt)[0]
+        return self.people[name].call(method, path, body)
 
     def create_watcher(self):
         self.token = self.first.json("source save watcher --template it --format watcher --heartbeat 3600 --from mirjam")["token"]
@@ -92,7 +70,7 @@ class Site:
 
     def set_links(self, state):
         for machine in self.machines:
-            host("ip", "link", "set", f"{BRIDGE}n{machine.number}", state)
+            run("ip", "link", "set", f"{BRIDGE}n{machine.number}", state)
 
     def status(self):
         return self.call("ben", "GET", f"{DRILLS}/status")
@@ -105,9 +83,9 @@ class Site:
 
     def wait_until_unmet(self, expected):
         def unmet():
-            kinds = request(self.first, "GET", f"{DRILLS}/readiness", self.tokens["anna"], timeout=30)[1]
+            response = Client(self.first.url).use(self.people["anna"]).request("GET", f"{DRILLS}/readiness", seconds=30)
             time.sleep(0.5)
-            self.unmet = kinds and "kinds" in kinds and kinds["kinds"][2]["unmet"]
+            self.unmet = response.status == 200 and response.json()["kinds"][2]["unmet"]
             return isinstance(self.unmet, list) and [one["condition"] for one in self.unmet] == expected
 
         wait_for(f"unmet preconditions {expected}", unmet)
@@ -263,13 +241,13 @@ def stop(site):
     site.plan("--usual-pause kill-leader=60")
     drill = site.begin("kill-leader")
     target = site.wait_for_target()
-    wait_for("the fault", lambda: not has_log_server(target))
+    wait_for("the fault", lambda: not target.has_log_server())
     start = time.monotonic()
-    wait_for("the node", lambda: request(target, "GET", "/ready")[0] == 200)
+    wait_for("the node", lambda: target.responds("/ready"))
     assert f"node {target.number} has the turn" in target.refusal("alphorn upgrade restart --wait 20s")
-    assert not has_log_server(target)
+    assert not target.has_log_server()
     assert site.call("ben", "POST", f"{DRILLS}/stop", {})["stopped"]
-    wait_for("the log server", lambda: has_log_server(target))
+    wait_for("the log server", lambda: target.has_log_server())
     seconds = time.monotonic() - start
     assert seconds < 110 and site.result(drill)["outcome"] == "stopped"
     passed(f"an upgrade waits for the drill; a sender ends a fault of 120 s after {seconds:.0f} s: {site.published()}")
@@ -301,14 +279,14 @@ def unreachable(site):
         drill = site.begin("kill-leader")
         target = site.wait_for_target()
         node = process_of(target, "alphorn")
-        wait_for("the fault", lambda: not has_log_server(target))
+        wait_for("the fault", lambda: not target.has_log_server())
         start = time.monotonic()
         site.set_links("down")
-        wait_for("the log server", lambda: has_log_server(target))
+        wait_for("the log server", lambda: target.has_log_server())
         seconds = time.monotonic() - start
         assert 10 < seconds < 26, f"the fault of 16 s lasted {seconds:.0f} s"
         assert process_of(target, "alphorn") not in (node, "0")
-        assert all(request(machine, "GET", "/health", timeout=1)[0] == 0 for machine in site.machines)
+        assert all(machine.request("GET", "/health", seconds=1).status == 0 for machine in site.machines)
         passed(f"a fault of 16 s is undone after {seconds:.0f} s, while no machine can be reached")
         site.set_links("up")
         result = site.result(drill)
@@ -361,7 +339,7 @@ def wrong_timer(site):
     script = f'#!/bin/sh\n/usr/lib/programs/nats-server "$@"\ntest ! -e {timer} || printf 120000 >{timer}'
     for machine in site.machines:
         machine.run(f"mv {program} /usr/lib/programs\necho '{script}' >{program}\nchmod 755 {program}\nsystemctl restart alphorn-log")
-        wait_for("the log server", lambda: has_log_server(machine))
+        wait_for("the log server", lambda: machine.has_log_server())
         site.wait_until_unmet([])
     earlier = len(site.status()["results"])
     must_fail(unreachable, site, "the fault of 16 s lasted")
@@ -370,42 +348,36 @@ def wrong_timer(site):
     site.close_incident(max(result["id"] for result in site.status()["results"]))
 
 
+def play(parts, folder, machines):
+    watcher = Watcher(folder, machines)
+    site = None
+    try:
+        site = Site(machines, watcher)
+        for part in parts:
+            part(site)
+        site.wait_until_unmet([])
+        passed("the cluster is ready for the next drill")
+    except AssertionError:
+        print(f"--- unmet: {getattr(site, 'unmet', None)}", *map(end_of, folder.glob("watcher.log")), sep="\n")
+        raise
+    finally:
+        watcher.end()
+
+
 def main():
     parts = {part.__name__: part for part in [preconditions, faults, stop, loss, unreachable, unjudged, schedule]}
     if sys.argv[1:] == ["--sabotage"]:
         chosen = [faults, unreachable, wrong_pause, wrong_timer]
     else:
         chosen = [parts[name] for name in sys.argv[1:] or parts]
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    with ExitStack() as cleanup:
-        folder = Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix="alphorn-self-drill-")))
-        build_packages(folder)
+
+    with tempfile.TemporaryDirectory(prefix="alphorn-self-drill-") as name:
+        folder = Path(name)
+        build_packages(folder, CONFIGURATION)
         (folder / "backups").mkdir()
         (folder / "backups").chmod(0o777)
-        host("ip", "link", "add", BRIDGE, "type", "bridge")
-        cleanup.callback(host, "ip", "link", "del", BRIDGE)
-        host("ip", "addr", "add", f"{PUBLIC_ADDRESS}/24", "dev", BRIDGE)
-        host("ip", "link", "set", BRIDGE, "up")
-        machines = []
-        for number in (1, 2, 3):
-            machines.append(Machine(folder, number, older=None, backups=folder / "backups"))
-            cleanup.callback(machines[-1].end)
-        on_all(machines, Machine.connect)
-        watcher = Watcher(folder, machines)
-        cleanup.callback(watcher.end)
-        site = None
-        try:
-            site = Site(machines, watcher)
-            for part in chosen:
-                part(site)
-            site.wait_until_unmet([])
-            passed("the cluster is ready for the next drill")
-        except AssertionError:
-            for machine in machines:
-                print(f"--- machine {machine.number}\n{machine.attempt('journalctl --lines 25 --unit alphorn')[1]}")
-            print(f"--- unmet: {getattr(site, 'unmet', None)}")
-            host("sh", "-c", f"tail {folder}/watcher.log >&2 || true")
-            raise
+        with debian.site(folder, 3, backups=folder / "backups") as machines:
+            play(chosen, folder, machines)
 
 
 if __name__ == "__main__":

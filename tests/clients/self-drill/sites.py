@@ -1,19 +1,17 @@
 """A change of site and back as self-drills: two sites on loopback addresses, a load balancer and a real watcher."""
 
-import json
 import os
 import re
 import shutil
-import signal
 import subprocess
 import sys
-import tempfile
-from contextlib import ExitStack
-from pathlib import Path
 
 import outside
-from machines import wait_for
-from people import CLIENT, request
+from common.client import CLIENT
+from common.debian import wait_for
+from common.processes import spawn, workplace
+from common.report import passed
+from common.servers import Nats, Server
 from scenario import must_fail
 
 DRILLS = "/_alphorn/v1/drills"
@@ -23,100 +21,66 @@ outside.PUBLIC_ADDRESS, outside.WATCHER = f"{NETWORK}.254", "lo"
 PUBLIC_URL = f"http://{outside.PUBLIC_ADDRESS}:8008"
 
 
-def passed(text):
-    print(f"ok - {text}")
-
-
-class Program:
-    """A program with a configuration file and a log."""
-
-    def __init__(self, folder, name, configuration, command):
-        self.file, self.log, self.process = folder / f"{name}.conf", folder / f"{name}.log", None
-        self.file.write_text(configuration)
-        self.file.chmod(0o600)
-        self.command = [*command, "--config", self.file]
-
-    def start(self):
-        with open(self.log, "a") as log:
-            self.process = subprocess.Popen(self.command, stdout=log, stderr=log)
-
-    def kill(self):
-        if self.process:
-            self.process.kill()
-            self.process.wait()
-
-
 def log_server(folder, domain, number, numbers, other_site):
+    host = f"{NETWORK}.{number}"
+    cluster = {"name": domain, "listen": f"{host}:6222", "routes": [f"nats://{NETWORK}.{one}:6222" for one in numbers]}
     remotes = [{"urls": [f"nats://{NETWORK}.{other}:7422" for other in other_site]}] if other_site else []
-    configuration = {
-        "server_name": f"log{number}",
-        "listen": f"{NETWORK}.{number}:4222",
-        "max_payload": 8 << 20,
-        "jetstream": {"store_dir": f"{folder}/log{number}", "domain": domain},
-        "cluster": {"name": domain, "listen": f"{NETWORK}.{number}:6222", "routes": [f"nats://{NETWORK}.{one}:6222" for one in numbers]},
-        "leafnodes": {"listen": f"{NETWORK}.{number}:7422", "remotes": remotes},
-    }
-    return Program(folder, f"log{number}", json.dumps(configuration, indent=1), [os.environ["ALPHORN_NATS_SERVER"]])
+    leafnodes = {"listen": f"{host}:7422", "remotes": remotes}
+    return Nats(folder, f"log{number}", host, 4222, domain=domain, cluster=cluster, leafnodes=leafnodes, jetstream={"sync_interval": "2m"})
 
 
-class Node(Program):
+class Node(Server):
+    seconds = 10
+    command_s = 300
+
     def __init__(self, folder, site, number, log_servers):
-        self.address, self.data = f"{NETWORK}.{number}", folder / f"node{number}"
-        configuration = f"""data_dir = "{self.data}"
-server_name = "example.org"
-public_base_url = "{PUBLIC_URL}"
-listeners = [{{ address = "{self.address}:8008", tls = false }}]
-registration.mode = "open"
-passwords = {{ memory_kib = 64, iterations = 1 }}
-calls.listen = "{self.address}:0"
-[cluster]
-nats = {[f"nats://{NETWORK}.{one}:4222" for one in log_servers]}
-node = {number}
-secret = "{"7f" * 32}"
-{f'site = "{site}"' if site else ""}
-"""
-        super().__init__(folder, f"node{number}", configuration, [os.environ["ALPHORN_BIN"], "serve"])
+        self.address = f"{NETWORK}.{number}"
+        settings = f"""public_base_url = "{PUBLIC_URL}"
+            registration.mode = "open"
+            limits.rate_limits = true
+            calls = {{ enabled = true, listen = "{self.address}:0" }}
+            [cluster]
+            nats = {[server.url for server in log_servers]}
+            node = {number}
+            secret = "{"7f" * 32}"
+            {f'site = "{site}"' if site else ""}
+            """
+        super().__init__(folder, f"node{number}", settings, self.address, 8008)
 
     def begin(self, command):
-        words = [os.environ["ALPHORN_BIN"], "--config", self.file, *command.split()]
-        return subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        return spawn(self.command(*command.split()), self.log, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
 
-    def attempt(self, command):
+    def outcome(self, command):
         process = self.begin(command)
-        output, errors = process.communicate(timeout=300)
+        output, errors = process.communicate(timeout=self.command_s)
         return process.returncode == 0, output + errors
 
     def json(self, command):
-        process = self.begin(f"--json {command}")
-        output, errors = process.communicate(timeout=300)
-        assert process.returncode == 0, f"{command}: {output}{errors}"
-        return json.loads(output)
+        return self.run(*command.split())
 
     def refusal(self, command):
-        has_worked, text = self.attempt(command)
+        has_worked, text = self.outcome(command)
         assert not has_worked, f"{command}: {text}"
         return text.strip()
-
-    def responds(self, path):
-        return request(self, "GET", path)[0] == 200
 
 
 class Site:
     def __init__(self, folder, name, domain, numbers, node_count, other_site):
         self.name, self.domain = name, domain
         self.log_servers = [log_server(folder, domain, number, numbers, other_site) for number in numbers]
-        self.nodes = [Node(folder, name, number, numbers) for number in numbers[:node_count]]
+        self.nodes = [Node(folder, name, number, self.log_servers) for number in numbers[:node_count]]
         self.first = self.nodes[0]
 
     def start_nodes(self, path):
         for node in self.nodes:
-            node.start()
+            node.launch()
         wait_for(f"{path} at {self.domain}", lambda: all(node.responds(path) for node in self.nodes))
 
     def follow(self, active, options=""):
         """The steps of docs/operate/site-drill.md."""
         for node in self.nodes:
-            node.kill()
+            if node.process:
+                node.kill()
             shutil.rmtree(node.data, ignore_errors=True)
         of = f"--of {active.name}" if active.name else ""
         self.first.json(f"cluster standby {of} --domain {active.domain} {options}")
@@ -124,62 +88,33 @@ class Site:
 
 
 class Service:
-    address = outside.PUBLIC_ADDRESS
-
-    def __init__(self, folder, cleanup):
+    def __init__(self, folder):
         self.active = Site(folder, "", "headquarters", [1, 2, 3], 3, [])
         self.standby = Site(folder, "seeburg", "seeburg", [4, 5, 6], 2, [1, 2, 3])
-        self.nodes, self.tokens = self.active.nodes + self.standby.nodes, {}
-        for program in self.active.log_servers + self.standby.log_servers + self.nodes:
-            cleanup.callback(program.kill)
-        for server in self.active.log_servers + self.standby.log_servers:
-            server.start()
+        self.nodes = self.active.nodes + self.standby.nodes
         first = self.active.first
-        wait_for("the log", lambda: first.attempt("cluster init")[0])
+        wait_for("the log", lambda: first.attempt("cluster", "init").returncode == 0)
         self.active.start_nodes("/ready")
         self.balancer = outside.LoadBalancer(self.nodes)
-        for name in ["anna", "mirjam", "judge"]:
-            account = {"username": name, "password": outside.PASSWORD, "auth": {"type": "m.login.dummy"}}
-            self.tokens[name] = self.call(None, "POST", f"{CLIENT}/register", account)["access_token"]
+        self.people = {name: outside.Person(name) for name in ["anna", "mirjam", "judge"]}
         first.json("user admin anna")
         first.json("alert roles mirjam --sender critical --officer --planner")
         step = {"audience": [{"kind": "person", "id": "@mirjam:example.org"}], "wait_seconds": 3600}
         template = {"severity": "urgent", "title": "Outage", "answers": ["Seen"], "lifetime_seconds": 86400, "steps": [step]}
         self.call("mirjam", "PUT", "/_alphorn/v1/alerts/templates/it", template)
         token = first.json("source save watcher --template it --format watcher --heartbeat 3600 --from mirjam")["token"]
-        watcher = Program(folder, "watcher", self.watcher_configuration(folder, token), [os.environ["ALPHORN_BIN"], "watch"])
-        cleanup.callback(watcher.kill)
-        watcher.start()
+        (folder / "watch.toml").write_text(outside.watcher_settings(folder, self.nodes, token))
+        spawn([first.program, "watch", "--config", folder / "watch.toml"], folder / "watcher.log")
         (folder / "backups").mkdir()
         for command in [f"plan --to {folder}/backups --keys {folder}/keys", "status --wait", f"rehearse --key {folder}/keys/rehearsal.key"]:
-            assert (outcome := first.attempt(f"backup {command}"))[0], outcome
+            assert (outcome := first.outcome(f"backup {command}"))[0], outcome
         # Twelve processes share the test machine, so the limit is higher than the reference value.
         terms = first.json("drill plan --notice 5s --usual-pause change-site=15")["plan"]["terms"]
         for name in ["anna", "mirjam"]:
             self.call(name, "POST", f"{DRILLS}/approve", {"kind": "change_site", "terms": terms})
 
-    def watcher_configuration(self, folder, token):
-        return f"""data_dir = "{folder}/watcher"
-public_base_url = "{PUBLIC_URL}"
-alerts.sms_prefixes = ["+417"]
-alerts.sms_gateways = [{{ name = "None", url = "http://{self.address}:9/", format = "form", body = "to={{digits}}&text={{text}}" }}]
-[watch]
-nodes = {[f"http://{node.address}:8008" for node in self.nodes]}
-token = "{token}"
-recipients = ["+41795550100"]
-username = "judge"
-password = "{outside.PASSWORD}"
-"""
-
     def call(self, name, method, path, body=None):
-        """Repeats the request while no site can serve it."""
-
-        def attempt():
-            status, response = request(self, method, path, self.tokens.get(name), body, timeout=30)
-            assert status in (0, 200, 429, 503), f"{method} {path}: {status} {response}"
-            return status == 200 and [response]
-
-        return wait_for(path, attempt)[0]
+        return self.people[name].call(method, path, body)
 
     def status(self):
         return self.call("anna", "GET", f"{DRILLS}/status")
@@ -217,7 +152,7 @@ password = "{outside.PASSWORD}"
         """Changes the site, and turns the previous one into the standby site. Returns the result."""
         drill = self.announce()
         with outside.Capture() as capture:
-            has_passed, text = self.standby.first.attempt("drill promote")
+            has_passed, text = self.standby.first.outcome("drill promote")
             result = self.result(drill)
         assert has_passed == (result["outcome"] == "passed") and self.published() in text, (text, result)
         self.active, self.standby = self.standby, self.active
@@ -243,7 +178,7 @@ def preconditions(service):
     standby.nodes[1].kill()
     service.wait_until_unmet(["nodes", "standby"])
     passed(active.first.refusal("drill now change-site"))
-    standby.nodes[1].start()
+    standby.nodes[1].launch()
     for command, reason in [("drill now change-site", "this is a standby site"), ("drill promote", "no change of site is announced")]:
         assert reason in (refusal := standby.first.refusal(command)), refusal
         passed(refusal)
@@ -304,18 +239,13 @@ def wrong_pause(service):
 
 def main():
     parts = {(): [preconditions, there_and_back, no_change, loss], ("--sabotage",): [wrong_pause]}[tuple(sys.argv[1:])]
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    with ExitStack() as cleanup:
-        folder, service = Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix="alphorn-site-drill-"))), None
+    with workplace("site-drill") as folder:
+        service = Service(folder)
         try:
-            service = Service(folder, cleanup)
             for part in parts:
                 part(service)
-        except Exception:
-            for log in sorted(folder.glob("[nw]*.log")):
-                lines = [line for line in log.read_text().splitlines() if "request failed" not in line]
-                print(f"--- {log.name}", *lines[-10:], sep="\n")
-            print(f"--- unmet: {getattr(service, 'unmet', None)}")
+        except AssertionError as failure:
+            failure.add_note(f"unmet: {getattr(service, 'unmet', None)}")
             raise
 
 
