@@ -4,9 +4,9 @@ import asyncio
 import os
 
 import nio
-from common.client import Client
-from common.report import ensure, wait_until
-from common.waiting import Failure
+from testbed.client import Client
+from testbed.report import ensure, wait_until
+from testbed.waiting import Failure
 
 SYNC_FILTER = {"room": {"timeline": {"limit": 50}, "state": {"lazy_load_members": True}}}
 

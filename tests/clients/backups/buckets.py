@@ -5,11 +5,11 @@ import random
 import re
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from common.buckets import KEY_ID, SECRET, Seaweed
-from common.processes import free_port, kill, run, serve
-from common.report import passed
-from common.waiting import background, until
-from common.writers import Writer
+from testbed.buckets import KEY_ID, SECRET, Seaweed
+from testbed.processes import free_port, kill, run, serve
+from testbed.report import passed
+from testbed.waiting import background, until
+from testbed.writers import Writer
 from harness import Server, format_time, now_ms
 
 # Those that would lock or delete an object ten years later.

@@ -3,10 +3,10 @@
 import re
 import time
 
-from common.report import passed
-from common.servers import Nats, nodes_of, start_nodes
-from common.waiting import until
-from common.writers import Writer
+from testbed.report import passed
+from testbed.servers import Nats, nodes_of, start_nodes
+from testbed.waiting import until
+from testbed.writers import Writer
 from harness import Server, restore_random_times
 
 

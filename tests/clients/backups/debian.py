@@ -3,9 +3,9 @@
 import re
 import shutil
 
-from common.debian import ROOT, build_packages, site
-from common.report import passed
-from common.waiting import until
+from testbed.debian import ROOT, build_packages, site
+from testbed.report import passed
+from testbed.waiting import until
 from harness import format_time, now_ms
 
 

@@ -3,12 +3,12 @@
 import copy
 import time
 
-from common.buckets import Seaweed
-from common.client import CLIENT
-from common.processes import free_port
-from common.report import passed
-from common.servers import Nats, start_nodes
-from common.waiting import until
+from testbed.buckets import Seaweed
+from testbed.client import CLIENT
+from testbed.processes import free_port
+from testbed.report import passed
+from testbed.servers import Nats, start_nodes
+from testbed.waiting import until
 from files import count_objects, empty_bucket, forget_copies
 from harness import Server
 

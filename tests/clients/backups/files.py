@@ -8,12 +8,12 @@ import subprocess
 import time
 from pathlib import Path
 
-from common.buckets import SECRET, Seaweed
-from common.processes import kill, spawn
-from common.report import passed
-from common.servers import Nats, nodes_of, start_nodes
-from common.waiting import until
-from common.writers import Writer
+from testbed.buckets import SECRET, Seaweed
+from testbed.processes import kill, spawn
+from testbed.report import passed
+from testbed.servers import Nats, nodes_of, start_nodes
+from testbed.waiting import until
+from testbed.writers import Writer
 from harness import Server
 
 FILE_BYTES = 20_000_000

@@ -10,10 +10,10 @@ import shutil
 import time
 from pathlib import Path
 
-from common.processes import kill, spawn
-from common.report import passed
-from common.waiting import until
-from common.writers import Writer
+from testbed.processes import kill, spawn
+from testbed.report import passed
+from testbed.waiting import until
+from testbed.writers import Writer
 from harness import Server, format_time, now_ms, read_log, restore_random_times, tool
 
 FAST = ["--interval-seconds", "1"]

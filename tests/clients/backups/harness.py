@@ -11,11 +11,11 @@ import zlib
 from contextlib import closing
 from datetime import datetime, timezone
 
-from common import client, servers
-from common.client import ADMIN, CLIENT, PASSWORD  # noqa: F401
-from common.processes import free_port, kill, run, spawn  # noqa: F401
-from common.report import passed
-from common.waiting import until
+from testbed import client, servers
+from testbed.client import ADMIN, CLIENT, PASSWORD  # noqa: F401
+from testbed.processes import free_port, kill, run, spawn  # noqa: F401
+from testbed.report import passed
+from testbed.waiting import until
 
 # ../monitoring/neglect.py takes `request`, and the imports that are unused here, from this module.
 REQUEST_S = 20

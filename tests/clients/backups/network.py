@@ -10,10 +10,10 @@ import time
 from collections import Counter
 from pathlib import Path
 
-from common.client import CLIENT
-from common.processes import run
-from common.report import passed
-from common.waiting import background, until
+from testbed.client import CLIENT
+from testbed.processes import run
+from testbed.report import passed
+from testbed.waiting import background, until
 from folder import FAST, start
 from harness import Server
 

@@ -4,7 +4,7 @@ import sys
 
 from buckets import locked, unlocked
 from cluster import cluster, missing_share
-from common.processes import passes
+from testbed.processes import passes
 from debian import debian
 from file_sites import hold_with_a_bucket, standby_with_a_bucket
 from files import files_in_a_bucket, measure_bucket, measure_embedded

@@ -3,9 +3,9 @@
 import asyncio
 from functools import partial
 
-from common.client import Client
-from common.servers import SHARED_SECRET
-from common.waiting import eventually
+from testbed.client import Client
+from testbed.servers import SHARED_SECRET
+from testbed.waiting import eventually
 
 until = partial(eventually, seconds=180, pause=0.2)
 

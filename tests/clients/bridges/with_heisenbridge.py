@@ -11,9 +11,9 @@ import sys
 import time
 
 from cluster import User, until
-from common.client import CLIENT, fetch
-from common.processes import free_port, run, serve, spawn, workplace
-from common.servers import start_cluster
+from testbed.client import CLIENT, fetch
+from testbed.processes import free_port, run, serve, spawn, workplace
+from testbed.servers import start_cluster
 
 LINES = 1_000
 

@@ -7,9 +7,9 @@ import logging
 import secrets
 
 from cluster import User, until
-from common.client import CLIENT, PASSWORD
-from common.processes import free_port, workplace
-from common.servers import start_cluster
+from testbed.client import CLIENT, PASSWORD
+from testbed.processes import free_port, workplace
+from testbed.servers import start_cluster
 from mautrix.appservice import AppService, ASStateStore
 from mautrix.client import Client
 from mautrix.client.state_store import MemoryStateStore

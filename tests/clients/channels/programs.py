@@ -7,11 +7,11 @@ from functools import partial
 from pathlib import Path
 from urllib.parse import unquote_to_bytes
 
-from common import waiting
-from common.client import NOT_YET
-from common.processes import is_listening, shell, spawn
-from common.receivers import Receiver, make_certificates
-from common.servers import Server
+from testbed import waiting
+from testbed.client import NOT_YET
+from testbed.processes import is_listening, shell, spawn
+from testbed.receivers import Receiver, make_certificates
+from testbed.servers import Server
 
 OUTER, INNER = "192.0.2.1", "192.0.2.2"
 BASE_URL = "http://chat.example.test:8008"

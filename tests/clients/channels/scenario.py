@@ -5,8 +5,8 @@ import uuid
 from urllib.parse import quote
 
 import programs
-from common.client import ALERTS, Client
-from common.processes import attempt, end_of
+from testbed.client import ALERTS, Client
+from testbed.processes import attempt, end_of
 from programs import BASE_URL, log, until
 
 PEOPLE = 20

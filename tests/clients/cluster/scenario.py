@@ -6,9 +6,9 @@ import tempfile
 import time
 from pathlib import Path
 
-from common.debian import CONFIGURATION, Machine, build_packages, site, wait_for
-from common.report import passed
-from common.writers import TimedWriter, wait_for_writes
+from testbed.debian import CONFIGURATION, Machine, build_packages, site, wait_for
+from testbed.report import passed
+from testbed.writers import TimedWriter, wait_for_writes
 
 PACKAGE = sys.argv[1] if sys.argv[1:] else None
 SECONDS_MAX = 600

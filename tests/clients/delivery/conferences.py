@@ -3,8 +3,8 @@
 import json
 import secrets
 
-from common.client import ADMIN, CLIENT
-from common.servers import Nats
+from testbed.client import ADMIN, CLIENT
+from testbed.servers import Nats
 from house import OWN_NUMBER, House, Person, plan, user_id
 from meetings import (
     ASKS_FOR_PIN,

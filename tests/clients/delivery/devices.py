@@ -7,7 +7,7 @@ import time
 from contextlib import suppress
 from urllib.parse import quote
 
-from common.client import ALERTS, CLIENT, Refused
+from testbed.client import ALERTS, CLIENT, Refused
 from house import House, Json, user_id
 from pbx import CallToPhone, key_for
 from record import Arrival, Record

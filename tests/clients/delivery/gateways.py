@@ -10,8 +10,8 @@ from contextlib import suppress
 from http.server import BaseHTTPRequestHandler
 from socketserver import StreamRequestHandler, ThreadingTCPServer
 
-from common.client import ALERTS
-from common.waiting import background
+from testbed.client import ALERTS
+from testbed.waiting import background
 from house import House, Json
 from pbx import HOST
 from record import Arrival, Record

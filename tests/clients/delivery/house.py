@@ -10,8 +10,8 @@ from pathlib import Path
 from typing import Any
 
 import patience
-from common.client import ALERTS, CLIENT, Client, Response
-from common.servers import Server
+from testbed.client import ALERTS, CLIENT, Client, Response
+from testbed.servers import Server
 from patience import until
 from pbx import Pbx
 

@@ -3,7 +3,7 @@
 import base64
 import json
 
-from common.client import ALERTS
+from testbed.client import ALERTS
 from house import OWN_NUMBER, House, Json, plan, user_id
 from patience import until
 from pbx import SILENCE, VOICE, Call, key_for

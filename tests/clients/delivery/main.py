@@ -14,9 +14,9 @@ import conferences
 import incoming
 import outgoing
 import patience
-from common import processes
-from common.report import passed
-from common.waiting import background
+from testbed import processes
+from testbed.report import passed
+from testbed.waiting import background
 from house import Closed, House
 from simulation import simulate
 

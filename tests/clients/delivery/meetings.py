@@ -5,8 +5,8 @@ import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
-from common.client import CLIENT, Refused
-from common.waiting import background
+from testbed.client import CLIENT, Refused
+from testbed.waiting import background
 from house import House, Json
 from patience import until
 from pbx import SILENCE, VOICE, Call

@@ -2,7 +2,7 @@
 
 from contextlib import suppress
 
-from common.client import Refused
+from testbed.client import Refused
 from house import OWN_NUMBER, House
 from patience import until
 from pbx import CallToPhone, key_for

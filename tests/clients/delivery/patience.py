@@ -1,6 +1,6 @@
 """The limit of this suite's waits, which `--patience` changes."""
 
-from common import waiting
+from testbed import waiting
 
 POLL_S = 0.3
 

@@ -13,7 +13,7 @@ import time
 from collections.abc import Callable
 
 import patience
-from common.waiting import background
+from testbed.waiting import background
 from patience import until
 from speech import Ear
 

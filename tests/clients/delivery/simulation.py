@@ -9,8 +9,8 @@ import time
 from collections import Counter
 from dataclasses import replace
 
-from common.client import ALERTS, CLIENT
-from common.waiting import background
+from testbed.client import ALERTS, CLIENT
+from testbed.waiting import background
 from devices import Chat, Desktop, Phones
 from gateways import SMS_GATEWAYS, Gateways
 from house import House, Json

@@ -3,9 +3,9 @@
 import getpass
 import os
 
-from common import waiting
-from common.client import ALERTS
-from common.processes import free_port
+from testbed import waiting
+from testbed.client import ALERTS
+from testbed.processes import free_port
 from house import TIMEOUT_S, House, until, wait_for_port
 
 POLL_INTERVAL_S = 0.5

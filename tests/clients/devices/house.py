@@ -6,10 +6,10 @@ import unittest
 from functools import partial
 from pathlib import Path
 
-from common import waiting
-from common.client import ALERTS, NOT_YET
-from common.processes import free_port, is_listening, kill_all, spawn, stop
-from common.servers import Server
+from testbed import waiting
+from testbed.client import ALERTS, NOT_YET
+from testbed.processes import free_port, is_listening, kill_all, spawn, stop
+from testbed.servers import Server
 
 SOURCE = f"{ALERTS}/sources/device"
 TIMEOUT_S = 120

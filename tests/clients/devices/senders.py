@@ -8,7 +8,7 @@ import subprocess
 import time
 import unittest
 
-from common.client import ALERTS
+from testbed.client import ALERTS
 from house import SOURCE, TIMEOUT_S, House, until
 
 PASSWORD = "never-to-be-shown"

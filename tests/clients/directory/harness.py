@@ -1,8 +1,8 @@
 """A server with the administrator `root`, whose people come from a directory."""
 
-from common import servers, waiting
-from common.client import ADMIN, CLIENT, Client, Refused
-from common.report import passed
+from testbed import servers, waiting
+from testbed.client import ADMIN, CLIENT, Client, Refused
+from testbed.report import passed
 
 DIRECTORY = f"{ADMIN}/directory"
 SETTINGS = """

@@ -1,7 +1,7 @@
 """Starts slapd with more people than its size limit."""
 
-from common.processes import free_port, run, serve
-from common.receivers import make_certificates
+from testbed.processes import free_port, run, serve
+from testbed.receivers import make_certificates
 
 PEOPLE = 1200
 BASE = "dc=example,dc=org"

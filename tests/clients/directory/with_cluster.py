@@ -1,8 +1,8 @@
 """Kills each of three nodes while somebody leaves the directory, so also the one with the lease."""
 
-from common.client import CLIENT, request
-from common.processes import kill, workplace
-from common.servers import Nats, nodes_of, start_nodes
+from testbed.client import CLIENT, request
+from testbed.processes import kill, workplace
+from testbed.servers import Nats, nodes_of, start_nodes
 from harness import Server, expect, until
 from openldap import BASE, PEOPLE, person, start_slapd
 

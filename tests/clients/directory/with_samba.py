@@ -3,9 +3,9 @@
 import base64
 import os
 
-from common.client import ADMIN
-from common.processes import is_listening, run, serve, workplace
-from common.receivers import make_certificates
+from testbed.client import ADMIN
+from testbed.processes import is_listening, run, serve, workplace
+from testbed.receivers import make_certificates
 from harness import Server, expect, until
 
 BASE = "DC=example,DC=test"

@@ -3,7 +3,7 @@
 import collections
 import sys
 
-from common.processes import workplace
+from testbed.processes import workplace
 from harness import DIRECTORY, Server
 from httpx2 import Client
 from scim2_client.engines.httpx2 import SyncSCIMClient

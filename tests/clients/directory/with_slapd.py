@@ -2,7 +2,7 @@
 
 import signal
 
-from common.processes import workplace
+from testbed.processes import workplace
 from harness import DIRECTORY, Server, expect, until
 from openldap import BASE, PEOPLE, person, start_slapd
 

@@ -4,12 +4,12 @@ import json
 import time
 from urllib.parse import parse_qs
 
-from common.client import fetch
-from common.processes import workplace
-from common.receivers import Receiver
-from common.report import ensure
-from common.servers import Nats, nodes_of, start_nodes
-from common.waiting import on_all
+from testbed.client import fetch
+from testbed.processes import workplace
+from testbed.receivers import Receiver
+from testbed.report import ensure
+from testbed.servers import Nats, nodes_of, start_nodes
+from testbed.waiting import on_all
 from harness import INTEGRATIONS, SETTINGS, Server, until
 
 

@@ -2,8 +2,8 @@
 
 from functools import partial
 
-from common import servers, waiting
-from common.client import NOT_YET
+from testbed import servers, waiting
+from testbed.client import NOT_YET
 
 INTEGRATIONS = "/_alphorn/v1/integrations"
 SETTINGS = "server_name = 'localhost'\nhooks.internal_hosts = ['127.0.0.1']"

@@ -9,10 +9,10 @@ from datetime import datetime, timezone
 from pathlib import Path
 
 import apprise
-from common.client import fetch
-from common.processes import free_port, spawn, stop, workplace
-from common.receivers import Receiver
-from common.report import Report, ensure
+from testbed.client import fetch
+from testbed.processes import free_port, spawn, stop, workplace
+from testbed.receivers import Receiver
+from testbed.report import Report, ensure
 from harness import INTEGRATIONS, SETTINGS, Server, until
 from slack_bolt import App, BoltRequest
 from slack_bolt.authorization import AuthorizeResult

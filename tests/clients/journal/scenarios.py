@@ -5,13 +5,13 @@ import random
 import sys
 import time
 
-from common import servers
-from common.buckets import Seaweed
-from common.processes import kill, passes, spawn
-from common.report import passed
-from common.servers import Nats, nodes_of, start_nodes
-from common.waiting import Failure, on_all, until
-from common.writers import Writer
+from testbed import servers
+from testbed.buckets import Seaweed
+from testbed.processes import kill, passes, spawn
+from testbed.report import passed
+from testbed.servers import Nats, nodes_of, start_nodes
+from testbed.waiting import Failure, on_all, until
+from testbed.writers import Writer
 from verify import verify
 
 

@@ -6,7 +6,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from common.processes import free_port, kill_all
+from testbed.processes import free_port, kill_all
 from servers import alphorn, start_postgres, start_synapse
 
 SEND = "send --seconds 8 --warmup 2"

@@ -15,8 +15,8 @@ import tempfile
 import time
 from pathlib import Path
 
-from common.processes import free_port, kill_all
-from common.waiting import until
+from testbed.processes import free_port, kill_all
+from testbed.waiting import until
 from servers import alphorn, start_synapse
 from ward import Ward
 

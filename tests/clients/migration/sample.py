@@ -7,8 +7,8 @@ from urllib.parse import quote
 
 import signedjson.key
 import signedjson.sign
-from common.client import CLIENT, request
-from common.report import ensure
+from testbed.client import CLIENT, request
+from testbed.report import ensure
 from servers import SERVER_NAME
 
 # NFKC turns the ligature into two letters, and combines the accent.

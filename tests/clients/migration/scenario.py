@@ -10,8 +10,8 @@ import sys
 import tempfile
 
 import nio
-from common.processes import free_port, kill_all, stop
-from common.report import Aborted, Report, ensure
+from testbed.processes import free_port, kill_all, stop
+from testbed.report import Aborted, Report, ensure
 from nio_user import TestUser, expect
 from sample import PASSWORD, Sample
 from servers import alphorn, start_cluster, start_postgres, start_synapse

@@ -6,10 +6,10 @@ import os
 import shutil
 import sys
 
-from common.processes import attempt, free_port, run, serve
-from common.report import ensure
-from common.servers import Nats, Server
-from common.waiting import until
+from testbed.processes import attempt, free_port, run, serve
+from testbed.report import ensure
+from testbed.servers import Nats, Server
+from testbed.waiting import until
 
 SERVER_NAME = "test.localhost"
 # The example key of the specification's appendix.

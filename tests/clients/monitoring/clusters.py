@@ -6,11 +6,11 @@ import socket
 import time
 from contextlib import suppress
 
-from common.client import ALERTS, CLIENT
-from common.processes import free_port
-from common.servers import Nats
-from common.waiting import background as in_background
-from common.waiting import until
+from testbed.client import ALERTS, CLIENT
+from testbed.processes import free_port
+from testbed.servers import Nats
+from testbed.waiting import background as in_background
+from testbed.waiting import until
 from harness import Server
 
 

@@ -7,11 +7,11 @@ import time
 import urllib.parse
 from pathlib import Path
 
-from common.client import CLIENT, NOT_YET, Client
-from common.processes import attempt, run, spawn
-from common.report import passed
-from common.servers import Nats, Server
-from common.waiting import Failure, background, until
+from testbed.client import CLIENT, NOT_YET, Client
+from testbed.processes import attempt, run, spawn
+from testbed.report import passed
+from testbed.servers import Nats, Server
+from testbed.waiting import Failure, background, until
 
 MONITORING = Path("packaging/monitoring").resolve()
 FOLDER = Path(tempfile.mkdtemp())

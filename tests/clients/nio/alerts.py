@@ -1,7 +1,7 @@
 """A device that signs in after an alert was raised answers it, by reaction and by reply."""
 
-from common.client import ALERTS, Client
-from common.report import ensure, wait_until
+from testbed.client import ALERTS, Client
+from testbed.report import ensure, wait_until
 from nio_user import TestUser
 
 

@@ -10,8 +10,8 @@ from urllib.parse import urlencode
 
 import nio
 from alerts import answer_alert
-from common.client import CLIENT
-from common.report import Aborted, Report, ensure, wait_until
+from testbed.client import CLIENT
+from testbed.report import Aborted, Report, ensure, wait_until
 from nio.api import RelationshipType
 from nio.crypto import decrypt_attachment
 from nio.crypto.sas import SasState

@@ -5,9 +5,9 @@ import glob
 import os
 import signal
 
-from common.building import Device, Machine, building, say, set_up, until
-from common.client import ALERTS, CLIENT, Refused
-from common.processes import shell
+from testbed.building import Device, Machine, building, say, set_up, until
+from testbed.client import ALERTS, CLIENT, Refused
+from testbed.processes import shell
 from services import start_name_servers
 
 

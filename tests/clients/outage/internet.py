@@ -6,9 +6,9 @@ import statistics
 import sys
 import time
 
-from common.building import HOUSE, Device, Machine, building, say, set_up, until
-from common.client import ALERTS, CLIENT
-from common.receivers import make_certificates
+from testbed.building import HOUSE, Device, Machine, building, say, set_up, until
+from testbed.client import ALERTS, CLIENT
+from testbed.receivers import make_certificates
 from services import CLOUD, Gateway, connect_line, cut_line, start_directory, start_name_servers
 
 IS_SHORT = sys.argv[2] == "short"

@@ -3,10 +3,10 @@
 import json
 import time
 
-from common.building import HOUSE, NAME
-from common.client import PASSWORD
-from common.processes import run, shell, spawn
-from common.receivers import Receiver
+from testbed.building import HOUSE, NAME
+from testbed.client import PASSWORD
+from testbed.processes import run, shell, spawn
+from testbed.receivers import Receiver
 
 # It has to pass for a public address. No packet can leave the namespaces.
 CLOUD, BASE = "11.77.0.10", "dc=clinic,dc=test"

@@ -10,11 +10,11 @@ from pathlib import Path
 
 import http_ece
 import jwt
-from common.client import CLIENT, Client
-from common.processes import run, spawn, workplace
-from common.receivers import Receiver, make_certificates
-from common.servers import Server
-from common.waiting import background, until
+from testbed.client import CLIENT, Client
+from testbed.processes import run, spawn, workplace
+from testbed.receivers import Receiver, make_certificates
+from testbed.servers import Server
+from testbed.waiting import background, until
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 

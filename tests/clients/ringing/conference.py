@@ -11,9 +11,9 @@ import sys
 import time
 from pathlib import Path
 
-from common.building import HOUSE, Machine, building, say, set_up, until
-from common.client import ALERTS
-from common.processes import shell
+from testbed.building import HOUSE, Machine, building, say, set_up, until
+from testbed.client import ALERTS
+from testbed.processes import shell
 from desks import SERVER, announce
 from parties import OWN_NUMBER, Browser, registered_node
 from phones import SECRET, start_asterisk

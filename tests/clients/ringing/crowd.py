@@ -7,8 +7,8 @@ import re
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from common.building import Machine, building, say, set_up
-from common.client import ALERTS, UNVERIFIED
+from testbed.building import Machine, building, say, set_up
+from testbed.client import ALERTS, UNVERIFIED
 from staff import alert, hire
 
 PROGRAMS, PER_PERSON = 10_000, 20

@@ -8,8 +8,8 @@ import threading
 import time
 from pathlib import Path
 
-from common.building import NAME, until
-from common.processes import shell
+from testbed.building import NAME, until
+from testbed.processes import shell
 from staff import spawn
 
 SERVER = f"https://{NAME}:8448"

@@ -7,8 +7,8 @@ import signal
 import time
 from pathlib import Path
 
-from common.building import HOUSE, Device, Machine, building, say, set_up, until
-from common.client import ALERTS
+from testbed.building import HOUSE, Device, Machine, building, say, set_up, until
+from testbed.client import ALERTS
 from desks import announce
 from parties import OWN_NUMBER, Browser, Handset, registered_node
 from phones import SECRET, start_asterisk

@@ -3,8 +3,8 @@
 import signal
 import time
 
-from common.building import HOUSE, Machine, building, set_up, until
-from common.client import ALERTS, CLIENT
+from testbed.building import HOUSE, Machine, building, set_up, until
+from testbed.client import ALERTS, CLIENT
 from desks import SERVER, Desk, announce
 from phones import SECRET, Phone, start_asterisk, start_kamailio
 from staff import add_place, alert, answers, connect, hire, plan

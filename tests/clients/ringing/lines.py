@@ -5,8 +5,8 @@ import socket
 import subprocess
 from select import select
 
-from common.building import HOUSE, Machine, building, say, set_up, until
-from common.client import ALERTS
+from testbed.building import HOUSE, Machine, building, say, set_up, until
+from testbed.client import ALERTS
 from phones import Phone
 from staff import alert, answers, connect, hire, spawn
 

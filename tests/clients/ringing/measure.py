@@ -10,8 +10,8 @@ from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from common.building import HOUSE, Machine, building, say, set_up, until
-from common.client import ALERTS
+from testbed.building import HOUSE, Machine, building, say, set_up, until
+from testbed.client import ALERTS
 from desks import SERVER, Desk, announce
 from staff import add_place, alert, connect, hire, spawn
 

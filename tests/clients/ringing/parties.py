@@ -7,8 +7,8 @@ import subprocess
 import wave
 from pathlib import Path
 
-from common.building import HOUSE, Machine, say, until
-from common.client import PASSWORD
+from testbed.building import HOUSE, Machine, say, until
+from testbed.client import PASSWORD
 from desks import SERVER
 from phones import Phone
 from staff import spawn

@@ -8,8 +8,8 @@ import statistics
 import subprocess
 import wave
 
-from common.building import HOUSE
-from common.processes import shell
+from testbed.building import HOUSE
+from testbed.processes import shell
 from staff import spawn
 
 SECRET = "sip secret ä"

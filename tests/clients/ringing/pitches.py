@@ -6,7 +6,7 @@ import math
 import wave
 from pathlib import Path
 
-from common.building import until
+from testbed.building import until
 from parties import PHONE_RATE, WAV_HEADER_BYTES, Handset
 
 # None is a harmonic of another, a key, or a tone of the web client.

@@ -2,9 +2,9 @@
 
 import time
 
-from common import processes
-from common.building import Device
-from common.client import ALERTS
+from testbed import processes
+from testbed.building import Device
+from testbed.client import ALERTS
 
 
 def spawn(folder, name, command, **options):

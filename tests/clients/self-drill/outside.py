@@ -9,10 +9,10 @@ import struct
 import threading
 import time
 
-from common.client import PASSWORD, Client
-from common.debian import BRIDGE, NETWORK, wait_for
-from common.processes import kill, run, spawn
-from common.waiting import background
+from testbed.client import PASSWORD, Client
+from testbed.debian import BRIDGE, NETWORK, wait_for
+from testbed.processes import kill, run, spawn
+from testbed.waiting import background
 
 PUBLIC_ADDRESS = f"{NETWORK}.254"
 PUBLIC_URL = f"http://{PUBLIC_ADDRESS}:8008"

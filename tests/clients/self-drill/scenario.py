@@ -11,12 +11,12 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from pathlib import Path
 
-from common import debian
-from common.client import CLIENT, Client
-from common.debian import BRIDGE, build_packages, wait_for
-from common.processes import end_of, run
-from common.report import passed
-from common.waiting import on_all
+from testbed import debian
+from testbed.client import CLIENT, Client
+from testbed.debian import BRIDGE, build_packages, wait_for
+from testbed.processes import end_of, run
+from testbed.report import passed
+from testbed.waiting import on_all
 from outside import PUBLIC_URL, Capture, LoadBalancer, Person, Watcher
 
 DRILLS = "/_alphorn/v1/drills"

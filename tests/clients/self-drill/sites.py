@@ -7,11 +7,11 @@ import subprocess
 import sys
 
 import outside
-from common.client import CLIENT
-from common.debian import wait_for
-from common.processes import spawn, workplace
-from common.report import passed
-from common.servers import Nats, Server
+from testbed.client import CLIENT
+from testbed.debian import wait_for
+from testbed.processes import spawn, workplace
+from testbed.report import passed
+from testbed.servers import Nats, Server
 from scenario import must_fail
 
 DRILLS = "/_alphorn/v1/drills"

@@ -3,9 +3,9 @@
 from functools import partial
 from pathlib import Path
 
-from common import processes, waiting
-from common.client import NOT_YET
-from common.servers import Server
+from testbed import processes, waiting
+from testbed.client import NOT_YET
+from testbed.servers import Server
 
 folder = Path("/mnt")
 shell = partial(processes.shell, cwd=folder)

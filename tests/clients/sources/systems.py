@@ -3,8 +3,8 @@
 import json
 import re
 
-from common import processes
-from common.client import ALERTS, fetch
+from testbed import processes
+from testbed.client import ALERTS, fetch
 from host import alphorn, folder, server, shell, until
 
 

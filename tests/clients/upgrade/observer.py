@@ -3,7 +3,7 @@
 import threading
 import time
 
-from common.processes import is_listening
+from testbed.processes import is_listening
 
 
 class Observer:

@@ -5,10 +5,10 @@ import tempfile
 import time
 from pathlib import Path
 
-from common.debian import build_packages, site, wait_for
-from common.report import passed
-from common.waiting import on_all
-from common.writers import TimedWriter, wait_for_writes
+from testbed.debian import build_packages, site, wait_for
+from testbed.report import passed
+from testbed.waiting import on_all
+from testbed.writers import TimedWriter, wait_for_writes
 from observer import Observer
 
 NEXT = "999.0.0"
