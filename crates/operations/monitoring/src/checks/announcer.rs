@@ -29,7 +29,7 @@ const EPISODES_MAX: usize = 200;
 /// Most checks end within this time of each other.
 const GATHERING: Duration = Duration::from_millis(500);
 /// Checks have results much more often, unless the machine was paused.
-const GAP_MAX: Duration = Duration::from_secs(180);
+const GAP_MAX: Duration = Duration::from_secs(60);
 /// How long a finding has to be good before its end is announced.
 const CALM: Duration = Duration::from_secs(10);
 /// If it fails again within this time, it then has to be good for as long. That limits the messages about a flapping service.
