@@ -7,12 +7,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { chromium } from "playwright-core";
+import { writeStorage } from "./browserStorage.mjs";
+import { trafficOf } from "./traffic.mjs";
+import { PATIENCE_MS, until } from "./until.mjs";
 
 const root = fileURLToPath(new URL("../", import.meta.url));
-/** The limit of every wait. It only catches a hang, because a busy machine makes any step slow. */
-export const PATIENCE_MS = Number(process.env.E2E_PATIENCE_MS ?? 180_000);
-/** The access token of each page. */
-const tokens = new WeakMap();
 
 const loggedErrors = new WeakMap();
 
@@ -72,16 +71,6 @@ function run(command, args, input) {
     });
 }
 
-async function until(what, check, patienceMs = PATIENCE_MS) {
-    const end = Date.now() + patienceMs;
-    for (;;) {
-        const found = await Promise.resolve(check()).catch(() => null);
-        if (found) return found;
-        if (Date.now() > end) throw new Error(`waited in vain: ${what}`);
-        await new Promise((resolve) => setTimeout(resolve, 50));
-    }
-}
-
 /** Servers run side by side, so none uses the default port. */
 const OWN_CALL_PORT = { ALPHORN_CALLS__LISTEN: "127.0.0.1:0" };
 
@@ -93,6 +82,8 @@ export class Server {
     name = "localhost";
     /** Options that precede the command. */
     options = [];
+    /** It has neither accounts nor settings of its own, so it can start from prepared accounts. */
+    isBlank = false;
 
     /** `prepare` can change the server and fill its folder before it starts. */
     static async start({
@@ -119,6 +110,7 @@ export class Server {
             server.settings = [...settings, `public_base_url=${address}`];
         }
         server.registration = registration;
+        server.isBlank = !prepare && server.settings.length === 0 && server.extra.length === 0;
         await server.up();
         const page = await fetch(server.api)
             .then((answer) => answer.text())
@@ -176,10 +168,11 @@ export class Server {
         await until("the server is ready", async () => (await fetch(`${this.api}/_matrix/client/versions`)).ok);
     }
 
-    /** Kills the server, like a power failure. */
-    async kill() {
+    /** Kills the server if it runs, by default like a power failure. */
+    async kill(signal = "SIGKILL") {
+        if (this.child.exitCode !== null || this.child.signalCode !== null) return;
         const gone = new Promise((resolve) => this.child.once("exit", resolve));
-        this.child.kill("SIGKILL");
+        this.child.kill(signal);
         await gone;
     }
 
@@ -211,6 +204,7 @@ export class Server {
     }
 
     async person(name, { admin = false, shown } = {}) {
+        this.isBlank = false;
         const password = `${name}-in-the-alps`;
         await run(
             program(),
@@ -337,13 +331,13 @@ export class Server {
 
     /** The access token of a page, from its last request. */
     async watcherToken(page) {
-        return until("the page has asked the server", () => tokens.get(page));
+        return until("the page has asked the server", () => trafficOf(page).token);
     }
 
     async stop() {
         for (const guest of this.guests) guest.kill("SIGKILL");
         if (this.preview?.httpServer.listening) await this.preview.close();
-        if (this.child.exitCode === null && this.child.signalCode === null) await this.kill();
+        await this.kill();
         rmSync(this.folder, { recursive: true, force: true });
     }
 }
@@ -416,6 +410,8 @@ export class Browser {
             quotaBytes = null,
             prepare,
             profile,
+            storage,
+            path = "",
             ...rest
         } = {},
     ) {
@@ -436,6 +432,7 @@ export class Browser {
         // Scripts that have to run before the client.
         await prepare?.(context);
         const page = await context.newPage();
+        trafficOf(page);
         const errors = [];
         loggedErrors.set(page, errors);
         // Tests fail if the page violates its policy, throws an error, or sends requests to other servers.
@@ -448,15 +445,14 @@ export class Browser {
         });
         page.on("request", (request) => {
             const { hostname, protocol } = new URL(request.url());
-            const { authorization } = request.headers();
-            if (authorization) tokens.set(page, authorization.slice("Bearer ".length));
             const own = ["localhost", "127.0.0.1", new URL(server.url).hostname];
             if (/^http/.test(protocol) && !own.includes(hostname))
                 this.faults.push(`asked elsewhere: ${request.url()}`);
         });
         // Before the first request, because the browser caches the free space for half a minute.
         if (quotaBytes !== null) await quota(page, new URL(server.url).origin, quotaBytes);
-        await page.goto(server.url);
+        if (storage) await writeStorage(page, server.url, storage);
+        await page.goto(server.url + path);
         return page;
     }
 
@@ -536,4 +532,4 @@ export async function say(page, text) {
     await page.waitForSelector(`.msg.own:has-text(${JSON.stringify(text.split("\n")[0].replace(/^- |[*`]/g, ""))})`);
 }
 
-export { freePort, run, until };
+export { freePort, PATIENCE_MS, run, until };

@@ -3,6 +3,8 @@ import assert from "node:assert/strict";
 import { consoleErrors, offlineReady, say, signIn, until } from "../harness.mjs";
 import { accessible } from "./accessibility.mjs";
 import { look, lookAtBothWidths } from "../look.mjs";
+import { expect, settled } from "../signs.mjs";
+import { prepared } from "../prepared.mjs";
 
 /** The entries with more than one page. */
 const ENTRIES = {
@@ -39,12 +41,12 @@ export async function tabsOf(page) {
     return page.locator(".adm-tabs a").allTextContents();
 }
 
-export async function administrator({ server, browser }, options) {
+export const administrator = prepared("administrator", ".rail", async ({ server, browser }) => {
     const anna = await server.person("anna", { admin: true, shown: "Anna Meier" });
-    const a = await browser.visit(server, options);
+    const a = await browser.visit(server);
     await signIn(a, anna);
     return { anna, a };
-}
+});
 
 export const act = async (page, verb) => {
     await page.click(`.dlg footer button:has-text("${verb}")`);
@@ -299,12 +301,14 @@ export const tests = {
     "other users see no link to the administration and get no data": async ({ server, browser }) => {
         const beat = await server.person("beat");
         const b = await browser.visit(server);
-        await signIn(b, beat);
-        await b.waitForTimeout(1500);
-        assert.equal(await b.locator('.rail a:has-text("Admin")').count(), 0);
+        const link = b.locator('.rail a:has-text("Admin")');
+        await Promise.all([b.waitForResponse(/\/capabilities$/), signIn(b, beat)]);
+        await settled(server, b);
+        await expect(link).toHaveCount(0);
         assert.deepEqual(consoleErrors(b), []);
         await b.goto(`${server.url}/admin/people`);
         await b.waitForSelector("text=Only administrators can open this page");
+        await expect(link).toHaveCount(0);
     },
 };
 

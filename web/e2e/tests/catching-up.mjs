@@ -1,10 +1,9 @@
 // Coming back to the chat after a break.
 import assert from "node:assert/strict";
-import { expect as base } from "@playwright/test";
-import { PATIENCE_MS, say, signIn } from "../harness.mjs";
+import { say, signIn } from "../harness.mjs";
 import { FIELD, inspect } from "../writing.mjs";
+import { expect } from "../signs.mjs";
 
-const expect = base.configure({ timeout: PATIENCE_MS });
 const ENCRYPTION = { type: "m.room.encryption", content: { algorithm: "m.megolm.v1.aes-sha2" } };
 const PHONE = { width: 390, height: 800, hasTouch: true, isMobile: true };
 

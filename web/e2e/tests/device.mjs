@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { offlineReady, quota, say, until } from "../harness.mjs";
 import { look } from "../look.mjs";
-import { conversation } from "./talking.mjs";
+import { firstConversation } from "./talking.mjs";
 
 const HOUR_MS = 3_600_000;
 const read = (page, text) => page.waitForSelector(`.msg:has-text("${text}")`);
@@ -28,7 +28,7 @@ const fill = (page) =>
 
 export const tests = {
     "a device whose clock is an hour fast": async (world) => {
-        const { a, b } = await conversation(world, { b: { skewMs: HOUR_MS } });
+        const { a, b } = await firstConversation(world, { b: { skewMs: HOUR_MS } });
         await say(a, "from the right clock");
         await read(b, "from the right clock");
         await say(b, "from the fast clock");
@@ -67,7 +67,7 @@ export const tests = {
     },
 
     "a full device loses neither message keys nor unsent messages": async (world) => {
-        const { a, b } = await conversation(world, { b: { quotaBytes: 24 * 1024 * 1024 } });
+        const { a, b } = await firstConversation(world, { b: { quotaBytes: 24 * 1024 * 1024 } });
         await a.waitForSelector('.main[data-members="2"]');
         const { origin } = new URL(world.server.url);
         // Far below what is stored, so that the client gains nothing by deleting. The browser still grants its last allowance.

@@ -4,7 +4,7 @@ import { say, Server, signIn, until } from "../harness.mjs";
 import { showCodeOf, useFakeCamera } from "../camera.mjs";
 import { look } from "../look.mjs";
 import { accessible } from "./accessibility.mjs";
-import { conversation } from "./talking.mjs";
+import { firstConversation } from "./talking.mjs";
 
 /** Completes the dialog that shows the recovery key. */
 export async function keepKey(page) {
@@ -122,7 +122,7 @@ export const tests = {
     },
 
     "security: devices that are missing on a restored server can still decrypt new messages": async (world) => {
-        const { a, beat } = await conversation(world);
+        const { a, beat } = await firstConversation(world);
         const carla = await world.server.person("carla");
         await world.server.backup();
         const again = async (page, person) => {
@@ -297,7 +297,7 @@ export const tests = {
     },
 
     "security: two users verify each other": async (world) => {
-        const { a, b } = await conversation(world);
+        const { a, b } = await firstConversation(world);
         await a.waitForSelector('.main[data-members="2"]');
         await a.click('.main > header button[aria-label="Details"]');
         await a.click('.pane .prow:has-text("Beat Lüthi")');
@@ -323,7 +323,7 @@ export const tests = {
     },
 
     "security: a session continues after signing in again, and a locked account sees an explanation": async (world) => {
-        const { a, anna } = await conversation(world);
+        const { a, anna } = await firstConversation(world);
         await say(a, "Still here tomorrow");
         const refuse = (errcode) => (route) =>
             route.fulfill({

@@ -2,9 +2,11 @@
 import assert from "node:assert/strict";
 import { offlineReady, say, signIn, until } from "../harness.mjs";
 import { confirmSignOut } from "../shifts.mjs";
+import { expect, saved, settled } from "../signs.mjs";
+import { prepared } from "../prepared.mjs";
 
-/** Anna starts a chat with Beat. At the end, both have it open. */
-export async function conversation({ server, browser }, devices = {}) {
+/** Anna and Beat sign in for the first time, and she starts a chat. At the end, both have it open. */
+export async function firstConversation({ server, browser }, devices = {}) {
     const anna = await server.person("anna", { shown: "Anna Meier" });
     const beat = await server.person("beat", { shown: "Beat Lüthi" });
     const a = await browser.visit(server, devices.a);
@@ -20,18 +22,21 @@ export async function conversation({ server, browser }, devices = {}) {
     return { a, b, anna, beat };
 }
 
-/** Delays the next decryption, as a slow disk does. Returns whether the text stays meanwhile. Runs in the page. */
-function staysDuringSlowDecryption(text) {
+/** Anna and Beat have a chat, and both have it open. */
+export const conversation = prepared("conversation", ".cmp textarea", firstConversation);
+
+/** Delays the next decryption, as a slow disk does. `stays` says whether the text was always shown. Runs in the page. */
+function slowDecryption(text) {
     const { get } = IDBObjectStore.prototype;
-    let stays = true;
-    const check = () => (stays &&= document.querySelector(".msg.own")?.textContent.includes(text));
+    globalThis.stays = true;
+    const check = () => (globalThis.stays &&= document.querySelector(".msg.own")?.textContent.includes(text));
     new MutationObserver(check).observe(document.body, { childList: true, subtree: true });
     return new Promise((resolve) => {
         IDBObjectStore.prototype.get = function (key) {
             if (this.name.startsWith("inbound_group_sessions")) {
                 IDBObjectStore.prototype.get = get;
                 for (let count = 0; count < 3000; count++) this.count();
-                this.count().onsuccess = () => setTimeout(() => resolve(stays), 500);
+                this.count().onsuccess = () => resolve();
             }
             return get.call(this, key);
         };
@@ -40,7 +45,7 @@ function staysDuringSlowDecryption(text) {
 
 export const tests = {
     "two users exchange encrypted messages and see read receipts": async (world) => {
-        const { a, b } = await conversation(world);
+        const { a, b } = await firstConversation(world);
         await a.waitForSelector('.main[data-members="2"]');
         await say(a, "Bed 12 is free from 14:30.");
         await b.waitForSelector('.msg:has-text("Bed 12 is free from 14:30.")');
@@ -70,10 +75,13 @@ export const tests = {
         await a.press(".cmp textarea", "Enter");
         const request = await held;
         await a.waitForSelector('.msg.own:has-text("Still here.")');
-        const stays = a.evaluate(staysDuringSlowDecryption, "Still here.");
+        const delayed = a.evaluate(slowDecryption, "Still here.");
         await a.evaluate(() => 0);
         await request.continue();
-        assert.ok(await stays, "the message has disappeared");
+        await delayed;
+        await settled(server, a);
+        await expect(a.locator('.msg.own:not(.wait):has-text("Still here.")')).toBeVisible();
+        assert.ok(await a.evaluate(() => globalThis.stays), "the message has disappeared");
     },
 
     "a chat and its draft are available after a reload": async (world) => {
@@ -81,7 +89,7 @@ export const tests = {
         await say(a, "Still there?");
         await b.waitForSelector('.msg:has-text("Still there?")');
         await a.fill(".cmp textarea", "not finished");
-        await a.waitForTimeout(800);
+        await saved(a);
         await a.reload();
         await a.waitForSelector('.msg.own:has-text("Still there?")');
         assert.equal(await a.inputValue(".cmp textarea"), "not finished");
