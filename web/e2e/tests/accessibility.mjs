@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { until } from "../harness.mjs";
 import { conversation } from "./talking.mjs";
+import { drawn } from "../signs.mjs";
 
 const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 
@@ -14,7 +15,7 @@ export const OF_COLOURS = ["color-contrast", "link-in-text-block"];
 /** Fails on serious and critical violations. */
 export async function accessible(page, where, rules = null) {
     // Waits for the end of animations.
-    await page.waitForTimeout(100);
+    await drawn(page);
     await page.evaluate(() =>
         Promise.allSettled(
             document

@@ -24,16 +24,16 @@ export const tests = {
         await page.goto(`${server.url}/icon.svg`);
         // More messages than one sync response contains.
         await say("later", 40);
-        // Older messages are requested before the sync response, and arrive after it.
-        let synced = false;
+        // The stored room opens before the sync response, and older messages arrive after it.
+        let syncs = 0;
         await page.route(/\/sync\?/, async (route) => {
-            await new Promise((resolve) => setTimeout(resolve, 1500));
+            syncs += 1;
+            if (syncs === 1) await page.waitForSelector('.msg:has-text("early-4")');
             await route.continue();
-            setTimeout(() => (synced = true), 1000);
         });
         await page.route(/\/messages\?/, async (route) => {
             const answer = await route.fetch();
-            await until("the news are here", () => synced);
+            await until("the page has handled the first sync response", () => syncs > 1);
             await route.fulfill({ response: answer });
         });
         await page.goto(`${server.url}/chats/${encodeURIComponent(room)}`);

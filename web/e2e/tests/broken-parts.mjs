@@ -1,35 +1,38 @@
 // Parts of the page that cannot be loaded: they are requested again, and do not affect other parts.
 import { signIn, until } from "../harness.mjs";
+import { settled } from "../signs.mjs";
 
 /** Lets requests for a part fail, the first few or all. Blocks the service worker, which would have the file. */
 async function broken(page, pattern, times) {
     let failed = 0;
+    const count = () => failed;
     await page.route(pattern, (route) => {
+        count.wasRetried = failed > 0;
         if (failed >= times) return route.continue();
         failed += 1;
         return route.abort();
     });
-    return () => failed;
+    return count;
 }
 
 export const tests = {
     "a part that fails once is loaded again": async ({ server, browser }) => {
         const anna = await server.person("anna");
         const page = await browser.visit(server, { serviceWorkers: "block" });
-        const failures = [];
-        for (const part of [
+        const parts = [
             /assets\/client-[\w-]+\.js/,
             /assets\/Shell-[\w-]+\.js/,
             /assets\/SecurityLayer-[\w-]+\.js/,
             /_bg-[\w-]+\.wasm/,
-        ]) {
-            failures.push(await broken(page, part, 1));
-        }
+        ];
+        const failures = [];
+        for (const part of parts) failures.push(await broken(page, part, 1));
         await page.reload();
         await signIn(page, anna);
         await page.waitForSelector(".side");
         await until("all have failed once", () => failures.every((failed) => failed() === 1));
-        await page.waitForTimeout(3_000);
+        await until("all have been requested again", () => failures.every((failed) => failed.wasRetried));
+        await settled(server, page);
         await page.waitForSelector(".side");
         if (await page.$(".whole, .part-failed, .layer-failed")) throw new Error(await page.textContent("body"));
     },

@@ -9,6 +9,7 @@ import { hears } from "../media.mjs";
 import { accessible } from "./accessibility.mjs";
 import { press, withCalls, withTls } from "./calls.mjs";
 import { alertTo } from "./sound.mjs";
+import { letTimePass } from "../signs.mjs";
 
 const VOICE = { Anna: 1_100, Beat: 1_300, Cleo: 1_550, headset: 2_000 };
 /** One pitch of each tone. */
@@ -241,7 +242,7 @@ export const tests = {
         assert.equal(await wayOf(a), "turn-tls");
 
         proxy.cut();
-        await a.waitForTimeout(LIFT_MS);
+        await letTimePass(LIFT_MS);
         await Promise.all([
             says(a, "Reconnecting"),
             says(b, "Anna has lost the connection"),

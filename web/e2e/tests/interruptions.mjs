@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { createHash, randomBytes } from "node:crypto";
 import { say, until } from "../harness.mjs";
 import { atWork, attach, choose, download, FIELD, inspect, open } from "../writing.mjs";
+import { letTimePass } from "../signs.mjs";
 
 const SEED = process.env.E2E_SEED ?? "1";
 const SENDING = /\/send\/|\/_matrix\/media\//;
@@ -11,7 +12,7 @@ const SENDING = /\/send\/|\/_matrix\/media\//;
 async function heedWarning(page) {
     for (let attempt = 0; attempt < 20; attempt++) {
         if (await page.evaluate(() => dispatchEvent(new Event("beforeunload", { cancelable: true })))) return;
-        await page.waitForTimeout(100);
+        await letTimePass(100);
     }
 }
 
@@ -92,7 +93,7 @@ async function interrupted(world, shared, kinds) {
         await page.fill(FIELD, text);
         line = kind === "signOut" || kind === "lock" ? "down" : draw(["up", "down", "loses answers"]);
         if (isSent) await page.press(FIELD, "Enter");
-        await page.waitForTimeout(draw([0, 5, 30, 200]));
+        await letTimePass(draw([0, 5, 30, 200]));
         page = (await INTERRUPTIONS[kind](page, anna)) ?? page;
         line = "up";
         assert.equal(await page.inputValue(FIELD), isSent ? "" : text, about);

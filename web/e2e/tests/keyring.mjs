@@ -15,6 +15,7 @@ import {
     write,
 } from "../shifts.mjs";
 import { accessible } from "./accessibility.mjs";
+import { expect } from "../signs.mjs";
 
 /** Phones hide this icon, and show a word instead. */
 const READ_MARK = '[aria-label^="Read"]';
@@ -192,11 +193,6 @@ export const tests = {
         await office.goto(`${server.url}/admin/overview`);
         await office.locator('.unreadable:has-text("Waiting for a key: 2. Lost: 0.")').scrollIntoViewIfNeeded();
         await look(office, "keyring-administrator");
-        // The administrator shares no room with Anna, whose password has verified her device.
-        await office.goto(`${server.url}/admin/people/${encodeURIComponent(anna.id)}`);
-        await office.waitForSelector('.pane:has-text("Last active")');
-        await office.waitForTimeout(2_000);
-        assert.equal(await office.getByText("Not verified").count(), 0);
         await look(author, "keyring-consent-bar");
         await author.click('.slot button:has-text("Review")');
         await author.waitForSelector('.dlg:has-text("has started over with new keys")');
@@ -208,6 +204,15 @@ export const tests = {
         await unreadableCounts(admin, [0, 0]);
         await signOut(page);
         await reads(await arrive(world, { ...beat, password: "only Beat knows this" }), HANDOVER);
+
+        // The administrator shares no room with Anna, whose password has verified her device. The mark on another
+        // device shows that the page has checked them all.
+        const unsigned = await server.as(anna, "UNSIGNED");
+        const keys = { user_id: anna.id, device_id: "UNSIGNED", algorithms: [], keys: {}, signatures: {} };
+        await unsigned("POST", "/keys/upload", { device_keys: keys });
+        await office.goto(`${server.url}/admin/people/${encodeURIComponent(anna.id)}`);
+        await expect(office.locator(".pane .device")).toHaveCount(2);
+        await expect(office.locator('.pane .device:has-text("Not verified")')).toHaveText([/UNSIGNED/]);
     },
 
     "keyring: a copy of an old message, and a device that its owner has not signed, get no keys": async (world) => {

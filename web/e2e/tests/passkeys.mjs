@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { look } from "../look.mjs";
 import { accessible } from "./accessibility.mjs";
+import { expect } from "../signs.mjs";
 
 export async function addAuthenticator(page) {
     const session = await page.context().newCDPSession(page);
@@ -38,7 +39,9 @@ async function passkeyTest({ server, browser }) {
     await page.waitForSelector(".side");
 
     const first = await server.watcherToken(page);
-    await page.waitForTimeout(2000);
+    const whoami = () =>
+        fetch(`${server.api}/_matrix/client/v3/account/whoami`, { headers: { Authorization: `Bearer ${first}` } });
+    await expect.poll(async () => (await whoami()).status, "the token expires").toBe(401);
     const synced = page.waitForResponse((response) => response.url().includes("/pushrules") && response.ok());
     await page.reload();
     assert.notEqual((await synced).request().headers().authorization, `Bearer ${first}`, "the token was refreshed");

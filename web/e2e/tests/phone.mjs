@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { inOrganisation, say, signIn, until } from "../harness.mjs";
 import { look } from "../look.mjs";
 import { accessible } from "./accessibility.mjs";
+import { letTimePass } from "../signs.mjs";
 
 const PHONE = { width: 360, height: 740, hasTouch: true, isMobile: true };
 const PIXEL = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==";
@@ -13,7 +14,7 @@ async function touch(page, points, { holdMs = 0 } = {}) {
     const send = (type, touchPoints) => page.touches.send("Input.dispatchTouchEvent", { type, touchPoints });
     await send("touchStart", [points[0]]);
     for (const point of points.slice(1)) await send("touchMove", [point]);
-    if (holdMs > 0) await page.waitForTimeout(holdMs);
+    if (holdMs > 0) await letTimePass(holdMs);
     await send("touchEnd", []);
 }
 
@@ -71,7 +72,7 @@ export const tests = {
             const steps = [15, 30, 45, 60, 75, 90].map((far) => ({ x: from.x + far, y: from.y }));
             // The finger stops before it leaves the screen: the browser ignores taps while a page moves on by itself.
             await touch(a, [from, ...steps], { holdMs: 200 });
-            await a.waitForTimeout(300);
+            await letTimePass(300);
             await a.waitForSelector('.cmp .about:has-text("Reply to Beat Lüthi")');
             await a.tap('.cmp button[aria-label="Emoji"]');
             await a.tap(".emoji .all button >> nth=0");

@@ -5,6 +5,10 @@ import { look } from "../look.mjs";
 import { accountData, arrive, computer, once, openWard, reads, ward, write } from "../shifts.mjs";
 import { lying } from "./searching.mjs";
 import { createKey } from "./security.mjs";
+import { letTimePass } from "../signs.mjs";
+
+/** Released clients store a draft after a pause in the typing. The test fails later if they have not. */
+const DRAFT_DELAY_MS = 1_000;
 
 const current = process.env.ALPHORN_BIN;
 
@@ -28,7 +32,7 @@ async function keysOfBeforeTheKeyring(world) {
     await write(b, "From Beat");
     await reads(b, "From Anna");
     await b.fill(".cmp textarea", "A draft");
-    await b.waitForTimeout(1_000);
+    await letTimePass(DRAFT_DELAY_MS);
     const backedUp = async (ask) => (await ask("GET", "/room_keys/version")).count === 2;
     await until("Anna's keys are in her backup", () => once(server, anna, backedUp));
     await a.context().close();
@@ -86,7 +90,7 @@ async function sessionsOfTheLastRelease(world) {
     await b.goto(world.server.url);
     await openWard(b);
     await b.fill(".cmp textarea", "A draft");
-    await b.waitForTimeout(1_000);
+    await letTimePass(DRAFT_DELAY_MS);
     await b.goto("about:blank");
     // The new server lacks the files of the earlier client, so Anna's page loads them from its own copy.
     await offlineReady(a);
