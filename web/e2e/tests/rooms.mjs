@@ -4,9 +4,10 @@ import { readFileSync } from "node:fs";
 import { say, signIn, until } from "../harness.mjs";
 import { accessible } from "./accessibility.mjs";
 import { look } from "../look.mjs";
+import { prepared } from "../prepared.mjs";
 
 /** Anna creates a room and invites Beat. At the end, both have it open. */
-export async function room({ server, browser }, name = "Ward 4B") {
+export const room = prepared("room", ".cmp textarea", async ({ server, browser }) => {
     const anna = await server.person("anna", { shown: "Anna Meier" });
     const beat = await server.person("beat", { shown: "Beat Lüthi" });
     const a = await browser.visit(server);
@@ -15,14 +16,14 @@ export async function room({ server, browser }, name = "Ward 4B") {
     await signIn(a, anna);
     await a.click('button[aria-label="New chat"]');
     await a.click('.dlg .segm button:has-text("Room")');
-    await a.fill('input[name="room-name"]', name);
+    await a.fill('input[name="room-name"]', "Ward 4B");
     await a.fill('input[name="person"]', "beat");
     await a.click('.dlg footer button:has-text("Create")');
     await a.waitForSelector(".cmp textarea");
     await b.click('.rrow.invitation button:has-text("Accept")');
     await b.waitForSelector(".cmp textarea");
     return { a, b, anna, beat };
-}
+});
 
 const details = async (page) => {
     if (!(await page.locator('aside[aria-label="Details"] .tiles').count()))

@@ -4,6 +4,7 @@ import { say, until } from "../harness.mjs";
 import { accessible } from "./accessibility.mjs";
 import { look } from "../look.mjs";
 import { room } from "./rooms.mjs";
+import { expect } from "../signs.mjs";
 
 /** The content of a database of the page, as text. */
 export const lying = (page, name) =>
@@ -29,9 +30,25 @@ export const lying = (page, name) =>
         return { text, count };
     }, name);
 
+/** Runs in the page: the stored index, decrypted with the key of the device. */
+async function storedIndex() {
+    const result = (request) => new Promise((resolve) => (request.onsuccess = () => resolve(request.result)));
+    const read = async (name, store, key) => {
+        const database = await result(indexedDB.open(name));
+        const values = await result(database.transaction(store).objectStore(store).getAll(key));
+        database.close();
+        return values;
+    };
+
+    const [key] = await read("alphorn-vault", "values", "device-key");
+    const slices = await read("alphorn-index", "slices");
+    const plain = slices.map(({ iv, bytes }) => crypto.subtle.decrypt({ name: "AES-GCM", iv }, key, bytes));
+    return new Blob(await Promise.all(plain)).text();
+}
+
 export const tests = {
     "messages of encrypted and unencrypted rooms are found, highlighted and linked": async (world) => {
-        const { a, b } = await room(world, "Bed coordination");
+        const { a, b } = await room(world);
         await say(b, "Compressor of fridge 2 is off, I am replacing the relay now.");
         await say(a, "Who has the key for Fridge 2?");
         for (let count = 0; count < 25; count++) await say(b, `Round ${count}: nothing special`);
@@ -50,13 +67,18 @@ export const tests = {
         await a.keyboard.press("Control+Shift+f");
         await a.waitForSelector(".search-field input");
         await a.keyboard.type("frídge");
-        await until("three are found", async () => {
-            const found = await a.locator(".result").count();
-            if (found < 3) await a.fill(".search-field input", found % 2 ? "fridge" : "fridge ");
-            await a.waitForTimeout(700);
-            return found === 3;
-        });
-        assert.deepEqual(await a.locator(".hit-group h3 bdi").allInnerTexts(), ["Canteen", "Bed coordination"]);
+        // The index can still be growing, and only a changed query searches again.
+        await expect
+            .poll(
+                async () => {
+                    const found = await a.locator(".result").count();
+                    if (found < 3) await a.fill(".search-field input", found % 2 ? "fridge" : "fridge ");
+                    return found;
+                },
+                { intervals: [700] },
+            )
+            .toBe(3);
+        assert.deepEqual(await a.locator(".hit-group h3 bdi").allInnerTexts(), ["Canteen", "Ward 4B"]);
         assert.equal(await a.locator(".result mark").first().innerText(), "fridge");
         await look(a, "search");
         await accessible(a, "search");
@@ -74,7 +96,7 @@ export const tests = {
         await a.waitForSelector('.msg:has-text("Who has the key")');
         assert.ok(await a.locator(".room-hits").count(), "the search stays open beside the room");
 
-        await a.waitForTimeout(4000);
+        for (const word of ["Compressor", "Round 24"]) await expect.poll(() => a.evaluate(storedIndex)).toContain(word);
         const index = await lying(a, "alphorn-index");
         assert.ok(index.count > 0, "the index lies on the device");
         assert.ok(!/fridge|Compressor|relay|nothing special/i.test(index.text), "and nothing in it can be read");
