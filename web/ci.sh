@@ -9,6 +9,7 @@ check)
   ./build.sh --packages
   npm run --silent check
   npm test --silent
+  npm run --silent test:harness
   ./build.sh
   npm run --silent budget
   ;;

@@ -25,6 +25,8 @@ const IN_CI = [
     "add-phone.mjs the account page",
     "admin.mjs other users see no link",
     "announcements.mjs readers of announcements",
+    "archive.mjs",
+    "backups.mjs",
     "beginning.mjs",
     "broken-parts.mjs",
     "call-ringing.mjs a first call rings",
@@ -48,19 +50,74 @@ const IN_CI = [
     "meetings.mjs a guest joins",
     "next-person.mjs",
     "onCall.mjs a rota decides",
+    "operation.mjs",
     "passkeys.mjs",
     "passwords.mjs no request in a whole life",
+    "privacy.mjs",
     "restores.mjs",
     "searching.mjs",
     "security.mjs security: a second device decrypts",
     "sites.mjs people at two sites talk",
     "sound.mjs",
     "talking.mjs a chat and its draft",
+    "talking.mjs a sent message stays",
     "talking.mjs a wrong password",
     "talking.mjs hostile HTML",
     "talking.mjs signing out",
     "unlocking.mjs unlocking: a shared computer locks",
 ];
+// Each other file has a test in CI, which `harness.test.mjs` checks.
+const REAL_TIME = "judges sound, pictures or speed in real time";
+const OTHER_CLIENT = "needs matrix-rust-sdk: `npm run e2e:interop`";
+const UNTRIED = "not tried within the time that CI has for browsers";
+const NOT_IN_CI = {
+    "addresses.mjs": UNTRIED,
+    "admin-acts.mjs": UNTRIED,
+    "bridges.mjs": UNTRIED,
+    "call-codecs.mjs": REAL_TIME,
+    "call-effects.mjs": REAL_TIME,
+    "cases.mjs": UNTRIED,
+    "content-checks.mjs": UNTRIED,
+    "day-one.mjs": "repeats the first start, invitations, alerts, approvals and backups in one long story",
+    "directory.mjs": UNTRIED,
+    "drills.mjs": UNTRIED,
+    "element-call.mjs": "needs Element Call: `npm run e2e:calls`",
+    "evidence.mjs": UNTRIED,
+    "help.mjs": UNTRIED,
+    "hooks.mjs": UNTRIED,
+    "incidents.mjs": UNTRIED,
+    "kinds.mjs": UNTRIED,
+    "large.mjs": REAL_TIME,
+    "legible.mjs": UNTRIED,
+    "links-and-stickers.mjs": UNTRIED,
+    "many-people.mjs": UNTRIED,
+    "move-in.mjs": UNTRIED,
+    "notifications.mjs": UNTRIED,
+    "operator.mjs": UNTRIED,
+    "others-keyring.mjs": OTHER_CLIENT,
+    "others-keys.mjs": OTHER_CLIENT,
+    "others-kinds.mjs": OTHER_CLIENT,
+    "others-phone.mjs": OTHER_CLIENT,
+    "others-talk.mjs": OTHER_CLIENT,
+    "phone-tasks.mjs": UNTRIED,
+    "phone.mjs": UNTRIED,
+    "places.mjs": "runs axe on every dialog in two themes; CI has the main screens in accessibility.mjs",
+    "records.mjs": UNTRIED,
+    "recovery.mjs": UNTRIED,
+    "ring.mjs": UNTRIED,
+    "ringing.mjs": UNTRIED,
+    "rooms.mjs": UNTRIED,
+    "sign-ins.mjs": UNTRIED,
+    "sites-calls.mjs": REAL_TIME,
+    "sites-move.mjs": UNTRIED,
+    "sources.mjs": UNTRIED,
+    "spaces.mjs": UNTRIED,
+    "supervision.mjs": UNTRIED,
+    "templates.mjs": UNTRIED,
+    "upgrade.mjs": "needs builds of the released versions: `./test --only web-upgrade`",
+    "working-day.mjs": UNTRIED,
+    "writing.mjs": UNTRIED,
+};
 // These judge sound and pictures in real time, or measure, so nothing else runs meanwhile.
 const ALONE = [
     "announcements.mjs readers of announcements",
@@ -115,6 +172,7 @@ export async function select(words) {
             const title = `${file} ${name}`;
             const isIn = (list) => list.some((start) => title.startsWith(start));
             all.push({
+                file,
                 title,
                 scene,
                 project: isIn(ALONE) ? "alone" : "parallel",
@@ -133,4 +191,22 @@ export async function select(words) {
         if (!all.some(({ title }) => title.startsWith(start))) throw new Error(`no test starts with "${start}"`);
     if (words.length === 0) return all.filter((test) => !test.scene.missing && test.isInCi);
     return all.filter((test) => words.some((word) => GROUPS.get(word)?.(test) ?? test.title.includes(word)));
+}
+
+/**
+ * Names the files that have neither a test in CI nor a reason, and the reasons that are outdated.
+ * @param {{ file: string, isInCi: boolean }[]} tests
+ * @param {Record<string, string>} reasons
+ * @returns {string[]}
+ */
+export function findGaps(tests, reasons = NOT_IN_CI) {
+    const inCi = new Set(tests.filter((test) => test.isInCi).map((test) => test.file));
+    const leftOut = [...new Set(tests.map((test) => test.file))].filter((file) => !inCi.has(file));
+
+    const unexplained = leftOut.filter((file) => !reasons[file]);
+    const outdated = Object.keys(reasons).filter((file) => !leftOut.includes(file));
+    return [
+        ...unexplained.map((file) => `${file} needs a test in IN_CI, or a reason in NOT_IN_CI`),
+        ...outdated.map((file) => `${file} does not belong into NOT_IN_CI`),
+    ];
 }
