@@ -1,6 +1,7 @@
 // Several users of one device, and a device that blocks storage.
 import { say, signIn, until } from "../harness.mjs";
 import { confirmSignOut } from "../shifts.mjs";
+import { saved, settled } from "../signs.mjs";
 
 /** Everything that the browser stores for the page, as text. */
 function keptIn(page) {
@@ -45,14 +46,15 @@ export const tests = {
         await page.waitForSelector(".cmp textarea");
         await say(page, "between us");
         await page.fill(".cmp textarea", "half a thou");
-        await page.waitForTimeout(1_500);
+        await saved(page);
+        await settled(server, page);
         await page.click(".rail .me, .rail .foot button");
         await page.click('[role="menuitem"]:has-text("Sign out")');
         await confirmSignOut(page);
         if (new URL(page.url()).pathname !== "/")
             throw new Error(`the address still names what was open: ${page.url()}`);
         await signIn(page, bruno);
-        await page.waitForTimeout(2_000);
+        await settled(server, page);
         const kept = await keptIn(page);
         const found = kept.filter((one) => namesAnna(one) || /between us|half a thou/i.test(one));
         if (found.length > 0)
@@ -69,7 +71,8 @@ export const tests = {
         await signIn(first, anna);
         await first.click('.rrow:has-text("Kept by Anna")');
         await say(first, "between us");
-        await first.waitForTimeout(1_500);
+        await saved(first);
+        await settled(server, first);
         // The same window continues, also after a reload.
         await first.reload();
         await first.waitForSelector('.msg:has-text("between us")');
