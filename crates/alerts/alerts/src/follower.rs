@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use alphorn_model::Refusal;
-use alphorn_worker::{Backoff, NextRound, Worker, activity};
+use alphorn_worker::{Backoff, NextRound, Worker};
 
 use crate::clock_jumps;
 use crate::service::{Alerts, Changes};
@@ -34,7 +34,7 @@ pub fn worker<'a>(alerts: &'a Alerts, name: &'static str, trigger: Trigger<'_>) 
         Trigger::AnyRecord => worker.on_change(&alerts.alert_facts).on(|| alerts.engine.next_record()),
     };
     match alerts.engine.fallback() {
-        Some(journal) => worker.on_change(&journal.changes()),
+        Some(journal) => worker.on_change(&journal.changes()).on_change(&alerts.sender.choice()),
         None => worker,
     }
 }
@@ -50,10 +50,11 @@ pub async fn follow<F>(
 {
     let round = || async {
         // Followers that use the emergency journal run on every node, and work while it is chosen.
-        let _turn = match alerts.engine.fallback().is_some() {
-            true => Some(activity::rest(alerts.sender.begin_round()).await),
-            false => None,
-        };
+        let turn = alerts.engine.fallback().map(|_| alerts.sender.try_begin_round());
+        if matches!(turn, Some(None)) {
+            return Ok(NextRound::OnTrigger);
+        }
+
         clock_jumps::settle(alerts).await;
         Ok(round().await?)
     };

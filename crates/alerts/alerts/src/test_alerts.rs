@@ -6,7 +6,7 @@ use std::time::Duration;
 use alphorn_alert_tables::{Alert, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{
-    Aggregate, Fact, Position, Refusal, TimestampMs,
+    Aggregate, ErrorCode, Fact, Position, Refusal, TimestampMs,
     alert::Target,
     fact::{Actor, AdministrationFact, AuditAction},
 };
@@ -166,7 +166,13 @@ pub(crate) async fn send_regularly(alerts: &Alerts) {
         let due = alerts.read(first_at).await?.and_then(|first_at| due_at(first_at, alerts.engine.now_ms()));
         if let Some(at) = due {
             let is_rehearsal = alerts.read(are_rehearsals).await?;
-            alerts.raise_test(Actor::script(), (at / 1_000).to_string(), is_rehearsal).await?;
+            match alerts.raise_test(Actor::script(), (at / 1_000).to_string(), is_rehearsal).await {
+                // The test waits for the end of a silent alert, and a finding would make phones ring.
+                Err(refusal) if refusal.code == ErrorCode::BadState => {
+                    tracing::info!(%refusal, "the regular test alert waits");
+                }
+                raised => drop(raised?),
+            }
         }
         Ok(NextRound::Every(CHECK_INTERVAL))
     };

@@ -50,6 +50,18 @@ impl AlertSender {
         SenderGuard { _counted: self.rounds.subscribe() }
     }
 
+    /// Notes that a follower works, if this node is chosen.
+    #[must_use]
+    pub fn try_begin_round(&self) -> Option<SenderGuard> {
+        self.is_chosen.borrow().then(|| SenderGuard { _counted: self.rounds.subscribe() })
+    }
+
+    /// Returns a channel that changes when this node is chosen, and when another one is.
+    #[must_use]
+    pub fn choice(&self) -> watch::Receiver<bool> {
+        self.is_chosen.subscribe()
+    }
+
     /// Returns true if a follower works, or may begin to.
     #[must_use]
     pub fn is_sending(&self) -> bool {

@@ -13,7 +13,7 @@ use alphorn_meetings::telephones::Telephony;
 use alphorn_model::fact::{AdministrationFact, AlertFact, MeetingFact};
 use alphorn_model::{Fact, Refusal, secret};
 use alphorn_phone_gateway::Gateway;
-use alphorn_worker::{Backoff, NextRound, Worker, activity, next_change, supervise};
+use alphorn_worker::{Backoff, NextRound, Worker, next_change, supervise};
 use parking_lot::Mutex;
 
 use crate::doctor::CHECK;
@@ -97,10 +97,15 @@ async fn follow<F>(
     F: Future<Output = Result<NextRound, Refusal>> + Send,
 {
     let round = || async {
-        drop(activity::rest(alerts.sender.begin_round()).await);
+        if alerts.sender.try_begin_round().is_none() {
+            return Ok(NextRound::OnTrigger);
+        }
         Ok(round().await?)
     };
-    let worker = Worker::new(name).on_change(changes).retry_on(|| next_change(changes));
+    let worker = Worker::new(name)
+        .on_change(changes)
+        .on_change(&alerts.sender.choice())
+        .retry_on(|| next_change(changes));
     worker.error_backoff(Backoff::constant(RETRY_INTERVAL)).run(round).await;
 }
 

@@ -110,7 +110,13 @@ pub async fn run_failures(app: App) {
                 let Some(sums) = unwritten else { return Ok(NextRound::OnTrigger) };
 
                 match write(app, sums).await {
-                    Err(error) if error.code == ErrorCode::UpgradeNotFinalised => {
+                    // A standby site never writes, and a log that fails has its own check.
+                    Err(error)
+                        if matches!(
+                            error.code,
+                            ErrorCode::UpgradeNotFinalised | ErrorCode::WritesUnavailable
+                        ) =>
+                    {
                         return Ok(NextRound::BackOff);
                     }
                     written => written?,

@@ -59,12 +59,13 @@ impl Erasures<'_> {
         let started = std::time::Instant::now();
         let release = engine.read(last_release).await?;
         let with_deferred = Instant::now() >= self.examine_at || release != self.known_release;
-        self.eraser.round(with_deferred).await?;
+        let result = self.eraser.round(with_deferred).await;
 
         self.known_release = release;
         if with_deferred {
             self.examine_at = Instant::now() + (started.elapsed() * PAUSE_FACTOR).min(PAUSE_MAX);
         }
+        result?;
         Ok(NextRound::After(ROUND_INTERVAL))
     }
 }

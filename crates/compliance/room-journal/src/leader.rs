@@ -153,7 +153,7 @@ impl Journal {
         self.observe("alarms of the journal", |status| async move {
             // A server that was stopped or paused first gets time to catch up.
             let grace = Duration::from_millis(status.plan.map_or(0, |plan| stall_ms(plan.interval_seconds)));
-            let is_catching_up = awake.lock().note_round(grace) < grace;
+            let is_catching_up = awake.lock().note_round(grace / 2) < grace;
             for alarm in status.alarms {
                 // A problem is reported again every day.
                 let key = format!("journal {alarm:?} {}", self.engine.now_ms() / DAY_MS);

@@ -28,6 +28,8 @@ pub struct Directory {
     pub(crate) openid_issuer: Option<Arc<str>>,
     pub(crate) run_requests: watch::Receiver<()>,
     pub(crate) role_changes: watch::Receiver<()>,
+    /// Changes with the settings on the log.
+    pub(crate) setting_changes: watch::Receiver<()>,
 }
 
 impl Directory {
@@ -58,7 +60,17 @@ impl Directory {
                     )
             )
         });
-        Self { app, ldap, openid_issuer: settings.openid_issuer.map(Arc::from), run_requests, role_changes }
+        let setting_changes = app
+            .engine()
+            .changes(|fact| matches!(fact, Fact::Administration(AdministrationFact::SettingsChanged { .. })));
+        Self {
+            app,
+            ldap,
+            openid_issuer: settings.openid_issuer.map(Arc::from),
+            run_requests,
+            role_changes,
+            setting_changes,
+        }
     }
 
     pub(crate) fn engine(&self) -> &Engine {

@@ -9,7 +9,7 @@ use std::{
 use alphorn_engine::Engine;
 use alphorn_http::Namespaces as _;
 use alphorn_model::{Aggregate, Fact, Refusal, Seq, SyncToken, fact::KeysFact};
-use alphorn_worker::{Backoff, CursorError, NextRound, Outcome, Worker, clock::Instant};
+use alphorn_worker::{Backoff, CursorError, NextRound, Worker, clock::Instant};
 use futures_util::future::join_all;
 use tokio::task::{AbortHandle, JoinSet};
 
@@ -86,7 +86,7 @@ async fn follow(registry: &Registry, service: &Arc<Service>) {
                     Some(follower) => follower,
                     None => Follower::start(registry, service).await?,
                 };
-                let next = follower.round().await?;
+                let next = follower.round().await.map_err(|error| format!("{}: {error}", service.id()))?;
                 *previous = Some(follower);
                 Ok(next)
             })
@@ -160,7 +160,7 @@ impl<'a> Follower<'a> {
         Ok(follower)
     }
 
-    async fn round(&mut self) -> Outcome {
+    async fn round(&mut self) -> Result<NextRound, CursorError> {
         if self.save_at.is_some_and(|at| at <= Instant::now()) {
             self.save().await?;
         }
@@ -170,7 +170,7 @@ impl<'a> Follower<'a> {
 
         let needed = self.progress.pending.map_or(self.progress.confirmed.seq, Mark::last_seq);
         if self.registry.engine.notifier().applied() >= needed.max(1) {
-            return Ok(self.send_next().await?);
+            return self.send_next().await;
         }
 
         let due_at = self.save_at.into_iter().chain(self.ephemeral_due_at()).min();

@@ -100,10 +100,12 @@ async fn follow(hooks: &Hooks, id: &str) {
             None => pending().await,
         }
     };
+    let backoff = Backoff::new(RETRY_MIN, RETRY_MAX);
     let worker = Worker::new("outgoing hooks")
         .on(room_changed)
         .gather(IDLE_PAUSE)
-        .backoff(Backoff::new(RETRY_MIN, RETRY_MAX));
+        .backoff(backoff)
+        .error_backoff(backoff);
 
     worker
         .run_with((hooks, id, &subscription, Cursor::default()), |(hooks, id, subscription, cursor)| {
@@ -120,11 +122,13 @@ async fn follow(hooks: &Hooks, id: &str) {
                     // A message may have arrived between the read and the subscription.
                     return Ok(NextRound::Now);
                 }
-                Ok(match send_batch(hooks, batch, cursor).await? {
-                    Progress::More => NextRound::Now,
-                    Progress::Idle => NextRound::OnTrigger,
-                    Progress::Failed => NextRound::BackOff,
-                })
+                Ok(
+                    match send_batch(hooks, batch, cursor).await.map_err(|error| format!("{id}: {error}"))? {
+                        Progress::More => NextRound::Now,
+                        Progress::Idle => NextRound::OnTrigger,
+                        Progress::Failed => NextRound::BackOff,
+                    },
+                )
             })
         })
         .await;

@@ -89,7 +89,8 @@ impl Backups {
             let grace =
                 Duration::from_millis(status.plan.as_ref().map_or(0, |plan| stall_ms(plan.interval_seconds)));
             // If no node has the folder, none keeps the lease for that long.
-            let is_due = awake.lock().note_round(grace) > grace || self.lacks_folder.load(Ordering::Relaxed);
+            let is_due =
+                awake.lock().note_round(grace / 2) > grace || self.lacks_folder.load(Ordering::Relaxed);
             for alarm in status.alarms.iter().filter(|alarm| **alarm != Alarm::Stalled || is_due) {
                 let last = status.rehearsals.first().filter(|_| *alarm == Alarm::RehearsalFailed);
                 // Each failed rehearsal is one alert. Other problems are repeated every day.

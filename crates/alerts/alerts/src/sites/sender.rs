@@ -71,7 +71,7 @@ async fn serve(alerts: Alerts, (id, site): (String, String)) -> (String, String)
     let worker = Worker::new("alerts to sites").error_backoff(Backoff::constant(PAUSE_MAX));
     let running = worker.run_with((&alerts, &id, &site, Duration::ZERO), |(alerts, id, site, pause)| {
         Box::pin(async move {
-            *pause = match exchange(alerts, id, site).await? {
+            *pause = match exchange(alerts, id, site).await.map_err(|error| format!("{site}: {error}"))? {
                 Round::Finished => return Ok(NextRound::Never),
                 Round::Incomplete => Duration::ZERO,
                 Round::Changed => PAUSE_MIN,

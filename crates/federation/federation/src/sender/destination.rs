@@ -332,7 +332,8 @@ impl Destination<'_> {
 
     async fn round(&mut self) -> Outcome {
         let Some((progress, last)) = self.queues.next(self.server) else { return Ok(NextRound::Never) };
-        Ok(match self.attempt(progress, last).await? {
+        let next = self.attempt(progress, last).await.map_err(|error| format!("{}: {error}", self.server))?;
+        Ok(match next {
             Next::Continue => NextRound::Now,
             Next::BackOff(failing_since) => self.back_off(failing_since),
         })

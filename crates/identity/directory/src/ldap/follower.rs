@@ -7,7 +7,6 @@ use std::{
 };
 
 use alphorn_http::declarations::DIRECTORY;
-use alphorn_model::fact::AdministrationFact;
 use alphorn_model::{
     Aggregate, ErrorCode, Fact, Refusal,
     fact::ProvisioningFact,
@@ -46,14 +45,12 @@ struct Signals {
 pub(crate) async fn follow(directory: &Directory) {
     let Some(client) = &directory.ldap else { return };
     let is_off = || directory.app.settings().is_switched_off(DIRECTORY);
-    let is_setting =
-        |fact: &Fact| matches!(fact, Fact::Administration(AdministrationFact::SettingsChanged { .. }));
-    let settings = directory.engine().changes(is_setting);
+    let settings = &directory.setting_changes;
 
     // A declaration stops even a run that has begun.
     let until_off = || {
         Worker::new("LDAP directory")
-            .on_change(&settings)
+            .on_change(settings)
             .run(|| async { Ok(if is_off() { NextRound::Never } else { NextRound::OnTrigger }) })
     };
     let round = || async {
@@ -68,7 +65,7 @@ pub(crate) async fn follow(directory: &Directory) {
         }
         Ok(NextRound::Now)
     };
-    Worker::new("LDAP directory").waits_for_others().on_change(&settings).run(round).await;
+    Worker::new("LDAP directory").waits_for_others().on_change(settings).run(round).await;
 }
 
 async fn repeat_runs(directory: &Directory, client: &LdapClient, signals: &Signals) {
