@@ -241,7 +241,7 @@ mod tests {
 
     #[test]
     fn quick_skips_slow_steps_and_only_selects_steps() {
-        assert_eq!(select("--quick").unwrap(), ["nats", "client", "packages", "web-unit", "unit"]);
+        assert_eq!(select("--quick").unwrap(), ["nats", "client", "web-unit", "unit", "packages"]);
         assert_eq!(select("--only sdks --only tidy").unwrap(), ["tidy", "sdks"]);
     }
 
