@@ -56,7 +56,8 @@ fn check_wait(observer: &mut Observer<'_>, course: Course<'_>, steps: usize, due
     let end = course.all_clear().min(course.expiry());
     let deadline = course.acted_on(Span::exactly(due)).latest;
     let found = |observer: &Observer<'_>| {
-        let taken = taken.map_or_else(|| "never".to_owned(), |at| observer.describe(at));
+        let instead = if is_last || taken != report { "" } else { " (only a report to the duty officer)" };
+        let taken = taken.map_or_else(|| "never".to_owned(), |at| observer.describe(at) + instead);
         format!("{what} was due: {}, and came: {taken}", observer.describe(due))
     };
 
@@ -79,7 +80,10 @@ fn check_wait(observer: &mut Observer<'_>, course: Course<'_>, steps: usize, due
         } else {
             NOT_LATE
         };
-        observer.expect(clause, taken.is_some(), found);
+
+        // A report to the duty officer is no substitute for a step.
+        let is_done = if is_last { taken.is_some() } else { board.steps_at.len() > steps };
+        observer.expect(clause, is_done, found);
     }
 }
 
