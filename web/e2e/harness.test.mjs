@@ -1,5 +1,6 @@
 // Tests of the harness that need neither browser nor server: `npm run test:harness`.
 import assert from "node:assert/strict";
+import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import { findGaps, select } from "./selection.mjs";
 import { until } from "./until.mjs";
@@ -41,4 +42,14 @@ test("a file needs either a test in CI or a reason", () => {
 
 test("each file of browser tests has a test in CI, or a reason", async () => {
     assert.deepEqual(findGaps(await select([".mjs"])), []);
+});
+
+test("no browser test waits for a fixed time instead of a sign", () => {
+    const folder = new URL("./tests/", import.meta.url);
+
+    const pausing = readdirSync(folder).filter((file) =>
+        readFileSync(new URL(file, folder)).includes("waitForTimeout"),
+    );
+
+    assert.deepEqual(pausing, [], "see signs.mjs");
 });

@@ -2,8 +2,10 @@
 import { readFileSync } from "node:fs";
 import { signIn } from "./harness.mjs";
 import { accessible } from "./tests/accessibility.mjs";
+import { prepared } from "./prepared.mjs";
 
 export const FIELD = ".cmp textarea";
+const LAPTOP = { width: 1366, height: 768 };
 const ENCRYPTION = { type: "m.room.encryption", content: { algorithm: "m.megolm.v1.aes-sha2" } };
 
 export async function open(page, name) {
@@ -11,16 +13,22 @@ export async function open(page, name) {
     await page.waitForSelector(`.main h2:has-text("${name}")`);
 }
 
-/** Anna has the encrypted rooms Ward and Pharmacy, and looks at the first. */
-export async function atWork({ server, browser }, { shared = false } = {}) {
+async function signInAtWork({ server, browser }, { shared = false }) {
     const anna = await server.person("anna", { shown: "Anna Meier" });
     const call = await server.as(anna);
     for (const name of ["Ward", "Pharmacy"]) await call("POST", "/createRoom", { name, initial_state: [ENCRYPTION] });
-    const page = await browser.visit(server, { width: 1366, height: 768 });
+    const page = await browser.visit(server, LAPTOP);
     if (shared) await page.check('input[name="shared"]');
     await signIn(page, anna);
     await open(page, "Ward");
     return { page, anna };
+}
+
+const returnToWork = prepared("at-work", FIELD, signInAtWork);
+
+/** Anna has the encrypted rooms Ward and Pharmacy, and looks at the first. A shared computer stores no session. */
+export function atWork(world, { shared = false } = {}) {
+    return shared ? signInAtWork(world, { shared }) : returnToWork(world, { page: LAPTOP });
 }
 
 export async function attach(page, name, buffer, mimeType = "application/octet-stream") {

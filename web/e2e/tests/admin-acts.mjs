@@ -4,6 +4,7 @@ import { signIn, until } from "../harness.mjs";
 import { act, administrator, section } from "./admin.mjs";
 import { accessible } from "./accessibility.mjs";
 import { look } from "../look.mjs";
+import { settled } from "../signs.mjs";
 
 /** Anna is an administrator. Beat has a room with her open. */
 async function atWork(world) {
@@ -118,7 +119,7 @@ export const tests = {
         await a.click('.dlg footer button:has-text("Set password")');
         await a.waitForSelector(".dlg .copied output");
         await a.click('.dlg footer button:has-text("Done")');
-        await b.waitForTimeout(1_000);
+        await settled(world.server, b);
         await b.waitForSelector(".rail");
         await a.click('.pane button:has-text("Password")');
         await a.click('.dlg button:has-text("By phone")');

@@ -5,6 +5,7 @@ import { createServer } from "node:http";
 import { json } from "node:stream/consumers";
 import { consoleErrors, signIn, until } from "../harness.mjs";
 import { look, lookAtBothWidths } from "../look.mjs";
+import { letTimePass, settled } from "../signs.mjs";
 
 const PHONE = { width: 360, height: 740 };
 const DESKTOP = { width: 1366, height: 768 };
@@ -196,9 +197,11 @@ async function scene({ server, browser }) {
     const topOf = async (selector) => (await desk.locator(selector).boundingBox()).y;
     assert.ok((await topOf(".al-recipients")) < (await topOf(".al-figures")));
     await lookAtBothWidths(desk, "alerts-board");
-    await phone.waitForTimeout(1_000);
+    await settled(server, phone);
     const asAnna = await server.as(anna);
     assert.equal(await unreadCount(asAnna), 1);
+    // A digit only answers after a pause in the typing.
+    await letTimePass(1_000);
     await phone.keyboard.type("1\n");
     await until("the answered alert to be read", async () => (await unreadCount(asAnna)) === 0);
     await until("silence", () => phone.evaluate(() => !globalThis.sounding()));

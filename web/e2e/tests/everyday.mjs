@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { inOrganisation, say, signIn, until } from "../harness.mjs";
 import { accessible } from "./accessibility.mjs";
 import { look } from "../look.mjs";
+import { drawn, expect } from "../signs.mjs";
 
 /** Sets fields of a user's profile over the API. */
 async function profile(server, person, fields) {
@@ -66,7 +67,8 @@ export const tests = {
         await focused(a, ".dlg .field input");
         await a.keyboard.type("Lunch?");
         await a.mouse.click(5, 5);
-        await a.waitForTimeout(200);
+        await drawn(a);
+        await focused(a, ".dlg .field input");
         await a.keyboard.press("Enter");
         for (const option of ["Soup", "Salad"]) {
             await a.keyboard.type(option);
@@ -79,9 +81,15 @@ export const tests = {
         await a.click(".rail .me");
         await a.click('[role="menuitem"]:has-text("Sign out")');
         await a.waitForSelector(".dlg");
+        await focused(a, ".dlg, .dlg *");
+        // A key that presses a button clicks it before the key is released.
+        await a.evaluate(() => addEventListener("click", () => (document.body.dataset.clicked = "yes"), true));
         await a.keyboard.press("Enter");
-        await a.waitForTimeout(200);
-        assert.equal(await a.locator(".dlg").count(), 1, "Enter presses no button that nobody chose");
+        await expect(a.locator("body"), "Enter presses no button that nobody chose").not.toHaveAttribute(
+            "data-clicked",
+        );
+        await drawn(a);
+        await expect(a.locator(".dlg")).toHaveCount(1);
         await a.keyboard.press("Escape");
     }),
 

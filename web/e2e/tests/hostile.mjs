@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { CONTENTS, KEYS, NAMES, POLLS } from "../../tests/hostile/corpus.mjs";
 import { say, signIn } from "../harness.mjs";
+import { drawn } from "../signs.mjs";
 
 async function apiOf(server, { name, password }) {
     const ask = async (token, method, path, body) => {
@@ -70,7 +71,7 @@ export const tests = {
                 document.querySelector(".tl").dispatchEvent(new WheelEvent("wheel", { bubbles: true })),
             );
             await page.evaluate(() => (document.querySelector(".tl").scrollTop -= 700));
-            await page.waitForTimeout(60);
+            await drawn(page);
             const state = await page.evaluate(() => ({
                 owned: globalThis.owned,
                 bad: document.querySelectorAll(".tl :is(script,iframe,form,object,embed,style)").length,

@@ -15,7 +15,7 @@ import {
     write,
 } from "../shifts.mjs";
 import { accessible } from "./accessibility.mjs";
-import { expect } from "../signs.mjs";
+import { expect, settled } from "../signs.mjs";
 
 /** Phones hide this icon, and show a word instead. */
 const READ_MARK = '[aria-label^="Read"]';
@@ -37,7 +37,7 @@ export const tests = {
         await signIn(desk, beat);
         await desk.waitForSelector('.rrow:has-text("Night handover")');
         // Meanwhile this device may pass the key of its earlier message to Anna, which must not mark the room as read.
-        await desk.waitForTimeout(2_000);
+        await settled(world.server, desk);
         assert.match(await desk.locator(".rrow").ariaSnapshot(), /\b1 unread message/);
         await openWard(desk);
         await reads(desk, HANDOVER);

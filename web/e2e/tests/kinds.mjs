@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { until } from "../harness.mjs";
 import { settings } from "./rooms.mjs";
 import { conversation } from "./talking.mjs";
+import { expect } from "../signs.mjs";
 
 async function look(page, name) {
     if (process.env.E2E_LOOK) await page.screenshot({ path: `${process.env.E2E_LOOK}/${name}.png` });
@@ -91,7 +92,7 @@ export const tests = {
         await a.context().grantPermissions(["microphone"]);
         await a.click('.cmp button[aria-label="Record voice message"]');
         await a.waitForSelector(".recording .nums");
-        await a.waitForTimeout(2500);
+        await expect(a.locator(".recording .nums")).not.toHaveText(/^0:0[01]\b/);
         await look(a, "recording");
         await a.click('.recording button[aria-label="Stop and listen"]');
         await a.waitForSelector(".recording .voice .pl");

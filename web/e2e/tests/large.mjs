@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { offlineReady, signIn, until } from "../harness.mjs";
 import { look, lookAtBothWidths } from "../look.mjs";
 import { seed } from "../seed.mjs";
+import { drawn } from "../signs.mjs";
 
 const ROOMS = Number(process.env.ROOMS ?? 300);
 const SWITCH_MS = 400;
@@ -21,8 +22,8 @@ export const tests = {
         await page.waitForSelector(".rrow");
         console.log(`  first row ${Date.now() - started} ms after signing in`);
         await offlineReady(page);
-        const drawn = await page.locator(".rrow").count();
-        assert.ok(drawn < 60, `only what is seen is drawn, and not ${drawn} rows`);
+        const rows = await page.locator(".rrow").count();
+        assert.ok(rows < 60, `only what is seen is drawn, and not ${rows} rows`);
         // Scrolls through the whole list and measures each frame.
         const frames = await page.evaluate(async () => {
             const box = document.querySelector(".rscroll");
@@ -61,7 +62,7 @@ export const tests = {
         console.log(`  filtered in ${typed.toFixed(0)} ms`);
         await page.fill("[data-search]", "");
         await page.evaluate(() => (document.querySelector(".rscroll").scrollTop = 0));
-        await page.waitForTimeout(300);
+        await drawn(page);
         const switches = [];
         for (let number = 1; number <= 6; number++) {
             switches.push(

@@ -5,6 +5,7 @@ import { say, until } from "../harness.mjs";
 import { look } from "../look.mjs";
 import { accessible } from "./accessibility.mjs";
 import { conversation } from "./talking.mjs";
+import { settled } from "../signs.mjs";
 
 const PAGE = `<title>Intranet</title><meta property="og:title" content="Menu of the week">
 <meta property="og:description" content="Monday: soup, bread and an apple"><meta property="og:image" content="/soup.png">`;
@@ -44,8 +45,8 @@ export const tests = {
         const site = await intranet(await a.screenshot({ clip: { x: 0, y: 0, width: 200, height: 200 } }));
         try {
             // The chat is encrypted: the server must not learn the link, unless the user wants it.
-            await a.fill(".cmp textarea", `Lunch: ${site.url}`);
-            await a.waitForTimeout(1500);
+            await a.fill(".cmp textarea", `Lunch: ${site.url}?private`);
+            await settled(world.server, a);
             assert.equal(site.pages, 0, "no request for a link in an encrypted chat");
             await a.fill(".cmp textarea", "");
             const chat = new URL(a.url()).pathname;

@@ -1,6 +1,7 @@
 // Which messages notify, and how.
 import assert from "node:assert/strict";
 import { say, signIn, until } from "../harness.mjs";
+import { expect } from "../signs.mjs";
 
 /** Records notifications and sounds, and lets the test control whether the window has the focus. */
 function record() {
@@ -73,8 +74,6 @@ export const tests = {
         });
         await say(b, "Nothing urgent.");
         await until("it is counted", async () => (await a.locator(".rail .badge").count()) > 0);
-        await a.waitForTimeout(2000);
-        assert.deepEqual(await told(), []);
 
         // Mentions everybody, with the required permission.
         const token = await server.watcherToken(b);
@@ -94,7 +93,8 @@ export const tests = {
         await b.click('[role="menuitem"]:has-text("Mark as critical")');
         await b.waitForSelector('.cmp .about:has-text("Critical")');
         await say(b, "Fire in ward 4B");
-        await until("the mark comes through", async () => (await told()).length === 2);
+        // This message is decrypted after the one that was not urgent.
+        await expect.poll(told).toEqual([expect.stringContaining("Evacuate"), expect.stringContaining("Fire in ward")]);
         await b.waitForSelector('.msg .acard:has-text("Critical"):has-text("Fire in ward 4B")');
         assert.equal(await b.locator(".cmp .about").count(), 0, "the next message is not marked");
         await a.click('.rail a:has-text("Chats")');

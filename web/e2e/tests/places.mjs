@@ -67,7 +67,6 @@ async function dialogs(page) {
     await page.click(".rrow", { button: "right" });
     await page.waitForSelector(".menu .menu-item");
     await inBoth(page, "menu of a room");
-    await page.waitForTimeout(400);
     await page.keyboard.press("Escape");
 }
 

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { signIn, until } from "../harness.mjs";
 import { look, lookAtBothWidths } from "../look.mjs";
 import { accessible } from "./accessibility.mjs";
+import { expect } from "../signs.mjs";
 
 const ANNOUNCEMENT = '.slot section:has-text("New sign-in to your account")';
 const BACKUP_VERSION = "**/room_keys/version/*";
@@ -56,11 +57,11 @@ export const tests = {
         await page.reload();
         await page.click(`${ANNOUNCEMENT} button:has-text("That was me")`);
         await page.waitForSelector(ANNOUNCEMENT, { state: "detached" });
-        const asked = page.waitForResponse((response) => response.url().endsWith("/devices"));
         await page.reload();
-        await asked;
-        await page.waitForTimeout(500);
-        assert.equal(await page.locator(ANNOUNCEMENT).count(), 0, "the answer is kept");
+        // An answer that was not stored would be asked for again, before or after that of a later sign-in.
+        await server.as({ ...anna, password: "granite kettle under seven moons" }, "LATER");
+        await page.click(`${ANNOUNCEMENT}:has-text("LATER") button:has-text("That was me")`);
+        await expect(page.locator(ANNOUNCEMENT)).toHaveCount(0);
     },
 
     "a sign-in at a shared computer is announced calmly, and hides no warning": async ({ server, browser }) => {

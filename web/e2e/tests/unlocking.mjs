@@ -7,6 +7,7 @@ import { accountData, arrive, computer, once, openWard, reads, signOut, ward, WI
 import { accessible } from "./accessibility.mjs";
 import { watchSiren } from "./alerts.mjs";
 import { addAuthenticator } from "./passkeys.mjs";
+import { drawn, expect } from "../signs.mjs";
 
 const NOTE = "Bed 12 is free from 14:30";
 const withPages = (test) => Object.assign(test, { server: { publicUrl: "localhost" } });
@@ -26,6 +27,17 @@ async function matchEmoji(...pages) {
     for (const page of pages) await page.waitForSelector(".sas img >> nth=6");
     for (const page of pages) await page.click('.dlg footer button:has-text("They match")');
     for (const page of pages) await page.click('.dlg footer button:has-text("Done")');
+}
+
+/** Runs in the page: resolves when the client reads the time of the last action. */
+function nextIdleCheck() {
+    const { getItem } = Storage.prototype;
+    return new Promise((resolve) => {
+        Storage.prototype.getItem = function (name) {
+            if (name === "alphorn.active-at") resolve();
+            return getItem.call(this, name);
+        };
+    });
 }
 
 export const tests = {
@@ -192,8 +204,9 @@ export const tests = {
         const idleFor = (seconds) =>
             page.evaluate((ms) => sessionStorage.setItem("alphorn.active-at", String(Date.now() - ms)), seconds * 1000);
         await idleFor(100);
-        await page.waitForTimeout(1_500);
-        assert.equal(await page.locator('h1:text-is("Locked")').count(), 0);
+        await page.evaluate(nextIdleCheck);
+        await drawn(page);
+        await expect(page.locator('h1:text-is("Locked")')).toHaveCount(0);
         await idleFor(121);
         await page.waitForSelector('h1:text-is("Locked")');
         await page.reload();
