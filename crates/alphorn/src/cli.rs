@@ -174,7 +174,13 @@ pub(crate) enum Command {
     /// Create and manage a cluster.
     #[command(subcommand)]
     Cluster(ClusterCommand),
-    /// Connect this server to other sites.
+    /// Let other servers join this organisation as sites.
+    #[command(subcommand)]
+    Site(alphorn_federation::site_cli::SiteCommand),
+    /// Let people outside connect through a rented machine, without opening a firewall.
+    #[command(subcommand)]
+    Edge(alphorn_edge::cli::EdgeCommand),
+    /// Check the links to other sites, and connect servers by hand.
     #[command(subcommand)]
     Federation(FederationCommand),
     /// Copy the events of archived rooms to storage that is written once, and verify them.

@@ -44,12 +44,9 @@ pub(crate) fn run(cli: &Cli) -> anyhow::Result<()> {
         Command::Config(ConfigCommand::Check) => check_config(cli),
         Command::Approvals(ApprovalsCommand::Verify(options)) => approvals::verify_approval(output, options),
         Command::Approvals(ApprovalsCommand::Token) => approvals::approval_token(output),
-        Command::Federation(FederationCommand::Authority { dir }) => {
-            federation::create_authority(output, dir)
-        }
-        Command::Federation(FederationCommand::Certificate { dir, server, days }) => {
-            federation::issue_certificate(output, dir, server, *days)
-        }
+        Command::Federation(
+            command @ (FederationCommand::Authority { .. } | FederationCommand::Certificate { .. }),
+        ) => federate(&Config::default(), output, command),
         // The rehearsal machine has no server, and its user may not read the configuration.
         Command::Backup(options) if options.needs_only_key() => {
             alphorn_backup::cli::backup(&Config::default(), output, options)
@@ -62,6 +59,7 @@ pub(crate) fn run(cli: &Cli) -> anyhow::Result<()> {
             let has_settings = cli.common.config.is_some() || !cli.flags().is_empty();
             alphorn_demo::run(options, has_settings, output.json)
         }
+        Command::Edge(command) if command.is_standalone() => command.run(&Config::default(), output),
         Command::Serve(_) => set_up_and_serve(cli),
         _ => administer(cli, output),
     }
@@ -124,17 +122,9 @@ fn administer(cli: &Cli, output: Output) -> anyhow::Result<()> {
         }
         Command::Audit(command) => admin::audit(config, output, command),
         Command::Room(command) => admin::room(config, output, command),
-        Command::Federation(FederationCommand::Entry { address }) => {
-            federation::print_entry(config, output, address)
-        }
-        Command::Federation(FederationCommand::Check { server }) => {
-            federation::check_sites(config, output, server.as_deref())
-        }
-        Command::Federation(FederationCommand::RotateKey { now }) => {
-            federation::rotate_key(config, output, *now)
-        }
-        Command::Federation(FederationCommand::Status) => federation::print_sites(config, output),
-        Command::Federation(FederationCommand::Resume) => federation::resume_writing(config, output),
+        Command::Site(command) => command.run(config, output),
+        Command::Edge(command) => command.run(config, output),
+        Command::Federation(command) => federate(config, output, command),
         Command::Store(command) => maintain(config, output, command),
         Command::Files(command) => alphorn_maintenance::files::cli::files(config, output, command),
         Command::Log(command) => alphorn_maintenance::log::log(config, output, command),
@@ -165,6 +155,20 @@ fn maintain(config: &Config, output: Output, command: &StoreCommand) -> anyhow::
         StoreCommand::Compact { keep_hours } => compact(config, output, *keep_hours),
         StoreCommand::Check => store::check(config, output),
         StoreCommand::NewEpoch => store::new_epoch(config, output),
+    }
+}
+
+fn federate(config: &Config, output: Output, command: &FederationCommand) -> anyhow::Result<()> {
+    match command {
+        FederationCommand::Authority { dir } => federation::create_authority(output, dir),
+        FederationCommand::Certificate { dir, server, days } => {
+            federation::issue_certificate(output, dir, server, *days)
+        }
+        FederationCommand::Entry { address } => federation::print_entry(config, output, address),
+        FederationCommand::Check { server } => federation::check_sites(config, output, server.as_deref()),
+        FederationCommand::RotateKey { now } => federation::rotate_key(config, output, *now),
+        FederationCommand::Status => federation::print_sites(config, output),
+        FederationCommand::Resume => federation::resume_writing(config, output),
     }
 }
 

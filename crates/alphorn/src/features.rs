@@ -112,6 +112,7 @@ impl Features {
         federation: Arc<Federation>,
         environment: &Environment,
     ) -> anyhow::Result<Self> {
+        federation.follow_organisation(node);
         let files = Files::start(node).await?;
         alphorn_maintenance::scrub::start(node);
         start_core_tasks(node);
@@ -147,6 +148,7 @@ impl Features {
         )?;
         let upgrade = node.metrics.report(alphorn_upgrade::metrics::register);
         alphorn_log_server::replica::add_check(node);
+        alphorn_log_server::standby_sites::remember(node);
         alphorn_log_server::space::start(node).await;
         alphorn_leavers::add_check(node);
         crate::doctor::add_checks(node);
@@ -186,6 +188,7 @@ impl Features {
             .with::<alphorn_admin::control::ControlRequest>()
             .with::<alphorn_alerts::control::ControlRequest>()
             .with::<alphorn_alert_sources::control::ControlRequest>()
+            .with::<alphorn_edge::control::ControlRequest>()
             .with::<alphorn_incidents::control::ControlRequest>()
             .with::<alphorn_on_call::control::ControlRequest>()
             .with::<alphorn_approvals::control::ControlRequest>()

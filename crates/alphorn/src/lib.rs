@@ -6,6 +6,7 @@ mod connections;
 mod doctor;
 mod features;
 mod host_stats;
+mod listeners;
 mod optional_resources;
 mod outage;
 mod remote_data;

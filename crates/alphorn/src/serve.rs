@@ -11,7 +11,7 @@ use alphorn_cluster::{Members, repair_when_damaged, report_positions};
 use alphorn_config::network::{InvalidNetwork, Network, parse_network};
 use alphorn_config::{Config, Environment, Loaded};
 use alphorn_engine::{Engine, report_panics};
-use alphorn_federation::config::site_listeners;
+use alphorn_federation::organisation::Organisation;
 use alphorn_federation::start::Federation;
 use alphorn_host::backend::{Backend, WriterHandle};
 use alphorn_host::checks::Checks;
@@ -25,7 +25,6 @@ use alphorn_host::systemd::Systemd;
 use alphorn_host::{backend, cluster, identity, os};
 use alphorn_listener::acme::AcmeClient;
 use alphorn_listener::certificates::Certificates;
-use alphorn_listener::http_server;
 use alphorn_listener::http_server::HttpServer;
 use alphorn_log::jetstream::ClusterHandle;
 use alphorn_log_server::node_connection::has_own_address;
@@ -40,9 +39,8 @@ use anyhow::Context as _;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
-use tokio_rustls::TlsAcceptor;
 
-use crate::{features::Features, optional_resources::without_not_found, router};
+use crate::{features::Features, listeners, optional_resources::without_not_found, router};
 
 /// Threads for reads from the store, password hashes and files. More would only need memory, and wait for a connection
 /// to the store.
@@ -60,7 +58,6 @@ struct ServerIdentity {
     name: OwnedServerName,
     key: SigningKey,
     certificates: Arc<Certificates>,
-    federation: Arc<Federation>,
 }
 
 /// Runs the server until a signal stops it. `handled` are the signals of the setup, if it ran in this process.
@@ -87,6 +84,7 @@ pub(crate) fn run(
     match exit {
         Exit::Stop => Ok(()),
         Exit::RebuildStore => reexec(environment),
+        Exit::Restart => restart(),
         // The service restarts only after a failure.
         Exit::Drill => anyhow::bail!("a drill has drained this node: systemd starts it again"),
     }
@@ -101,6 +99,16 @@ enum Exit {
     RebuildStore,
     /// A self-drill drains this node.
     Drill,
+    /// A site has joined the organisation, or was removed.
+    Restart,
+}
+
+/// Starts this program again in the same process. Another version may be installed already, and has to wait for its upgrade.
+fn restart() -> anyhow::Result<()> {
+    let mut arguments = std::env::args_os();
+    let mut again = std::process::Command::new("/proc/self/exe");
+    again.arg0(arguments.next().unwrap_or_default());
+    Err(again.args(arguments).exec()).context("cannot restart the server")
 }
 
 /// Replaces the process by another instance of the program. Under a service manager, the program exits instead, and the
@@ -122,9 +130,12 @@ async fn serve(
     let clock: Arc<dyn Clock> = Arc::new(SystemClock);
     let metrics = Arc::new(Metrics::new());
     let prepared = prepare(config, Arc::clone(&clock)).await?;
-    let ServerIdentity { folder, name, key, federation, .. } = &prepared;
+    let ServerIdentity { folder, name, key, .. } = &prepared;
     let mut backend = Backend::open(folder, config, name, key, clock, Arc::clone(&metrics)).await?;
     alphorn_backup::Backups::follow_mute(&backend.engine).await?;
+    let organisation = backend.engine.read(Organisation::read).await?;
+    let config = &organisation.configure(config);
+    let federation = Arc::new(Federation::prepare(config, name, key, organisation)?);
     let ((stop, stopping), (leave, leaving)) = (watch::channel(false), watch::channel(false));
     let members = members(config, &backend, leaving.clone());
     let health = health_state(config, &prepared, &metrics, &backend, members.clone(), leaving)?;
@@ -147,7 +158,7 @@ async fn serve(
         trusted_authorities: alphorn_federation::config::trusted_authorities(config)?,
         tls: prepared.certificates.tls_config()?,
     };
-    let features = Features::start(&node, key, Arc::clone(federation), environment).await?;
+    let features = Features::start(&node, key, federation, environment).await?;
     alphorn_monitoring::doctor::add(&node, &monitor);
     let api = router::router(&node, &features, monitor.source(), stopping.clone())?;
     let check = Arc::clone(&health.check);
@@ -158,12 +169,11 @@ async fn serve(
     let upgrades = alphorn_upgrade::start(&node, loaded, Arc::clone(&features.upgrade)).await?;
     let commands = features.control_routes(&node).merge(monitor.control_routes()).merge(upgrades);
     let commands = commands.merge(alphorn_listener::doctor::control_routes(loaded));
-    let server = HttpServer::new(without_not_found(router), config, metrics, stopping.clone())?;
-    server.share_with_calls(features.calls.clone());
     // The control socket is opened first, so that a server that responds also accepts commands.
     let listener = socket::bind(folder).context("cannot open the control socket")?;
+    let (server, addresses) =
+        listeners::open(&node, &features, without_not_found(router), stopping.clone()).await?;
     tokio::spawn(socket::serve(listener, commands, stopping));
-    let addresses = open_listeners(config, &prepared, &server).await?;
     announce(config, &prepared, &addresses, &backend.engine).await?;
     let systemd = Systemd::connect(environment);
     systemd.notify("READY=1");
@@ -173,8 +183,9 @@ async fn serve(
         () = watchdog(&systemd, &check) => Exit::Stop,
         () = store_quarantined(backend.quarantine.take()) => Exit::RebuildStore,
         () = features.drain.notified() => Exit::Drill,
+        () = features.federation.restart.notified() => Exit::Restart,
     };
-    systemd.notify("STOPPING=1");
+    systemd.notify(if exit == Exit::Restart { "RELOADING=1" } else { "STOPPING=1" });
     // A node with a quarantined store serves no clients that would have to move to another node.
     let leave = (members.is_some() && exit != Exit::RebuildStore).then_some(&leave);
     stop_serving(config, &server, features.calls.clone(), leave, &stop).await;
@@ -290,41 +301,7 @@ async fn prepare(config: &Config, clock: Arc<dyn Clock>) -> anyhow::Result<Serve
     let name = identity::server_name(&folder, config.server_name.as_deref())?;
     let key = identity::signing_key(&folder, &SystemEntropy)?;
     let certificates = Certificates::prepare(config, &folder, &name, &host_name, clock)?;
-    let federation = Arc::new(Federation::prepare(config, &name)?);
-    Ok(ServerIdentity { folder, name, key, certificates: Arc::new(certificates), federation })
-}
-
-/// Binds all addresses before it accepts a connection, so that the server either starts completely or not at all.
-async fn open_listeners(
-    config: &Config,
-    prepared: &ServerIdentity,
-    server: &Arc<HttpServer>,
-) -> anyhow::Result<Vec<(SocketAddr, bool)>> {
-    let tls = TlsAcceptor::from(Arc::new(prepared.certificates.tls_config()?));
-    let mut bound = Vec::new();
-    for listener in &config.listeners {
-        let address: SocketAddr = listener.address.parse()?;
-        let socket = http_server::bind(address).await.with_context(|| {
-            format!("cannot listen on {address}: another program may be using it; see `listeners` in the configuration")
-        })?;
-        bound.push((socket, listener.tls));
-    }
-    let mut for_sites = Vec::new();
-    if let Some(tls) = prepared.federation.acceptor()? {
-        for address in site_listeners(config) {
-            let socket = http_server::bind(address.parse()?).await.with_context(|| {
-                format!("cannot listen on {address}: see `federation.site_listeners` in the configuration")
-            })?;
-            for_sites.push(Arc::clone(server).accept(socket, Some(tls.clone())));
-        }
-    }
-    tokio::spawn(futures_util::future::join_all(for_sites));
-    let mut addresses = Vec::new();
-    for (socket, encrypted) in bound {
-        addresses.push((socket.local_addr()?, encrypted));
-        tokio::spawn(Arc::clone(server).accept(socket, encrypted.then(|| tls.clone())));
-    }
-    Ok(addresses)
+    Ok(ServerIdentity { folder, name, key, certificates: Arc::new(certificates) })
 }
 
 /// Prints the addresses of the server for the person who started it.

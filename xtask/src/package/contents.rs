@@ -22,8 +22,9 @@ const COMPLETIONS: [(&str, &str); 3] = [
 ];
 
 /// The units of systemd.
-const UNITS: [&str; 6] = [
+const UNITS: [&str; 7] = [
     "alphorn.service",
+    "alphorn-edge.service",
     "alphorn-log.service",
     "alphorn-upgrade.service",
     "alphorn-archiver.service",

@@ -247,7 +247,11 @@ const LAYERS: &[Layer] = &[
     feature("alphorn-client-sync", &[CORE]),
     feature("alphorn-directory", &[CORE]),
     feature("alphorn-evidence", &[CORE, &["alphorn-alert-tables", "alphorn-archive-tables"]]),
-    feature("alphorn-federation", &[CORE, &["alphorn-client-keys"]]),
+    feature(
+        "alphorn-edge",
+        &[CORE, &["alphorn-client-calls", "alphorn-cluster", "alphorn-federation", "alphorn-listener"]],
+    ),
+    feature("alphorn-federation", &[CORE, &["alphorn-client-keys", "alphorn-cluster"]]),
     feature("alphorn-holds", &[CORE, &["alphorn-archive-tables"]]),
     feature("alphorn-hooks", &[CORE, &["alphorn-payloads"]]),
     feature("alphorn-listener", &[CORE, &["alphorn-client-calls", "alphorn-federation"]]),

@@ -60,6 +60,9 @@ pub(super) fn count_answer(
     alert.answered += u32::from(before.answer.is_none());
     alert.accepted =
         (alert.accepted + u32::from(answer.choice == 1)).saturating_sub(u32::from(before.choice() == 1));
+    if before.is_alerted_here {
+        deliveries::cancel_one(write, id, Notice::Alert, user)?;
+    }
     if alert.closure.is_none() && before.remote.is_none() {
         // A rehearsal has to show whether the phones ring, also of those who happen to have the app open.
         if alert.inside.is_none() || write.feature_level()? < FIFTH {

@@ -12,6 +12,7 @@ use alphorn_store::{Origin, Result, Write};
 use serde_json::json;
 
 use super::{
+    additions,
     answers::{count_answer, follow_demand},
     check_ins,
     deliveries::{self, ALL_CHANNELS, Selection, meeting_channels},
@@ -42,6 +43,10 @@ pub(crate) fn apply_alert(write: &Write<'_>, fact: &AlertFact) -> Result<()> {
             alert
         }
         (AlertFact::StepTaken { added }, Some(alert)) => take_step(write, alert, added)?,
+        (AlertFact::RecipientsAdded { added }, Some(alert)) => {
+            let step = alert.last_step_index();
+            return additions::add_recipients(write, alert, step, added);
+        }
         (AlertFact::TakenOver(successor), Some(alert)) if alert.closure.is_none() => {
             return take_over(write, alert, successor);
         }
@@ -59,8 +64,8 @@ pub(crate) fn apply_alert(write: &Write<'_>, fact: &AlertFact) -> Result<()> {
             }
             alert
         }
-        (AlertFact::InternetExcluded { inside }, Some(alert)) if alert.drill => {
-            Alert { inside: Some(inside.clone()), ..alert }
+        (AlertFact::InternetExcluded { inside, cut_off }, Some(alert)) if alert.drill => {
+            Alert { inside: Some(inside.clone()), cut_off: cut_off.clone(), ..alert }
         }
         (AlertFact::Updated { update, by }, Some(mut alert)) => {
             let update =
@@ -106,6 +111,7 @@ fn raise(write: &Write<'_>, sender: &str, plan: &Plan, drill: bool) -> Alert {
         filled_at_origin: false,
         meeting: None,
         inside: None,
+        cut_off: None,
         restarted_at: None,
         updates: Vec::new(),
         untold: 0,
@@ -122,14 +128,14 @@ fn take_step(write: &Write<'_>, mut alert: Alert, added: &[NewRecipient]) -> Res
         return Ok(alert);
     }
     let Some([step, later @ ..]) = alert.plan.steps.get(alert.next_step_index()..) else { return Ok(alert) };
+    alert.awaited_sites += sites::add(write, &alert, step)?;
     for recipient in added {
-        alert.recipients += u32::from(recipients::add(write, &alert, recipient)?);
+        alert.recipients += u32::from(additions::add(write, &alert, recipient, alert.next_step_index())?);
     }
     if let Some(custody) = &mut alert.custody {
         // The devices of places ring, but usually nobody answers there.
         custody.ask(added.iter().map(|new| new.user.clone()).filter(|user| !is_place(user)).collect());
     }
-    alert.awaited_sites += sites::add(write, &alert, step)?;
     for &channel in ALL_CHANNELS {
         if step.uses(channel) {
             deliveries::queue(write, &alert, Notice::Alert, channel, Selection::Unanswered)?;
@@ -144,7 +150,7 @@ fn take_step(write: &Write<'_>, mut alert: Alert, added: &[NewRecipient]) -> Res
 
 /// Taking a problem over is accepting it. The answers of other alerts can mean anything, so there she is asked.
 fn take_over(write: &Write<'_>, mut alert: Alert, successor: &NewRecipient) -> Result<()> {
-    let is_new = recipients::add(write, &alert, successor)?;
+    let is_new = additions::add(write, &alert, successor, alert.last_step_index())?;
     alert.recipients += u32::from(is_new);
 
     let recipient = write.reader().recipient(&alert.id, &successor.user)?;
@@ -233,6 +239,7 @@ pub(crate) fn apply_progress(write: &Write<'_>, fact: &AlertProgressFact) -> Res
             receipts::record_part(write, (alert, user), (message, part), *count)
         }
         AlertProgressFact::SiteReported(report) => sites::apply_report(write, report),
+        AlertProgressFact::StoodIn(stand_in) => sites::apply_stand_in(write, stand_in),
         AlertProgressFact::SiteFailed { alert, site, problem, detail, is_final } => {
             sites::apply_failure(write, (alert, site), (*problem, detail), *is_final)
         }

@@ -203,6 +203,11 @@ pub(super) fn queue(
         Selection::Tried => "tried & (1 << ?2)",
     };
 
+    // News follow an alert that this site has sent in place of another one.
+    let is_delivered_here = match (channel, notice) {
+        (Channel::Chat, _) | (_, Notice::Alert) => "remote = 0",
+        _ => "(remote = 0 OR tried & (1 << ?2))",
+    };
     let places = match channel {
         Channel::Voice => format!(
             "OR user IN (SELECT '{PLACE_PREFIX}' || id FROM alert_places WHERE place ->> 'number' != '')"
@@ -225,7 +230,7 @@ pub(super) fn queue(
         &format!(
             "INSERT INTO alert_deliveries (alert, user, channel, notice, cause, priority, queued_at, due) \
              SELECT ?1, user, ?2, ?3, ?4, iif({is_reminder}, {news}, ?5), ?6, {is_reminder} \
-             FROM alert_recipients r WHERE alert = ?1 AND remote = 0 AND {condition} \
+             FROM alert_recipients r WHERE alert = ?1 AND {is_delivered_here} AND {condition} \
              AND (instr(user, '{PLACE_PREFIX}') != 1 {places}) \
              ON CONFLICT DO UPDATE SET {renewal}"
         ),
@@ -312,7 +317,7 @@ pub(super) fn mark_tried(write: &Write<'_>, key: &DeliveryKey) -> Result<()> {
 
 /// Returns the channels on which a person may have received an alert.
 pub(super) fn tried_channels(write: &Write<'_>, alert: &str, user: &str) -> Result<Vec<Channel>> {
-    let sql = "SELECT tried FROM alert_recipients WHERE alert = ?1 AND user = ?2 AND remote = 0";
+    let sql = "SELECT iif(remote, tried & ~1, tried) FROM alert_recipients WHERE alert = ?1 AND user = ?2";
     let tried: u8 = write.reader().one(sql, (alert, user), |row| row.get(0))?.unwrap_or(0);
     Ok(ALL_CHANNELS.iter().copied().filter(|channel| tried & (1 << *channel as u8) != 0).collect())
 }

@@ -1,6 +1,7 @@
 //! Layer 4: the tables of alerts, rotas, sources and incidents. Timers and the messages that still have to be sent are derived
 //! from the log, too, so that a crash loses neither.
 
+mod additions;
 mod answers;
 mod apply;
 mod cap;
@@ -41,7 +42,7 @@ pub use providers::{REFUSES_ALL, day_before, exemption, needs_no_budget};
 pub use recipients::{Recipient, RemoteDetails, recipient_handle};
 pub use rotas::StoredRota;
 pub use setup::{RoleHolder, StoredPlace};
-pub use sites::SiteLink;
+pub use sites::{SiteLink, StandInState};
 pub use source_inbox::{StoredSourceMessage, StoredSourceRule};
 pub use sources::{SIGNALS, StoredSignal, StoredSource};
 pub use state::{Alert, StoredUpdate};

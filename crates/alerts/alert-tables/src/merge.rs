@@ -4,16 +4,11 @@
 use alphorn_model::{
     Aggregate, Fact, Position, Record, TimestampMs,
     alert::{DeliveryOutcome, Ending, Notice},
-    fact::{
-        AdministrationFact, AlertFact, AlertProgressFact, DeliveryKey, EntryHeader, JournalFact, NewRecipient,
-    },
+    fact::{AdministrationFact, AlertFact, AlertProgressFact, DeliveryKey, EntryHeader, JournalFact},
 };
 use alphorn_store::{Origin, Reader, Result, Write, index::audit, sql::to_json};
 
-use super::{
-    apply::apply_alert, apply::apply_progress, deliveries, deliveries::ALL_CHANNELS, recipients, state,
-    state::Alert,
-};
+use super::{additions::add_recipients, apply::apply_alert, apply::apply_progress, deliveries};
 use crate::follow_ups::{catch_up, is_withdrawn};
 use crate::prelude::*;
 
@@ -94,23 +89,6 @@ fn merge_alert(write: &Write<'_>, steps_taken: usize, fact: &AlertFact) -> Resul
         }
         _ => apply_alert(write, fact),
     }
-}
-
-/// Handles a step that is not needed any more. Its people were alerted nevertheless, so their answers have to count.
-fn add_recipients(write: &Write<'_>, mut alert: Alert, step: usize, added: &[NewRecipient]) -> Result<()> {
-    let step = alert.plan.steps.get(step).filter(|_| alert.closure.is_none() && !alert.filled).cloned();
-    for recipient in added {
-        if !recipients::add(write, &alert, recipient)? {
-            continue;
-        }
-        alert.recipients += 1;
-        for &channel in ALL_CHANNELS {
-            if step.as_ref().is_some_and(|step| step.uses(channel)) {
-                deliveries::queue_one(write, &alert, Notice::Alert, channel, &recipient.user)?;
-            }
-        }
-    }
-    state::save(write, &alert)
 }
 
 fn merge_progress(write: &Write<'_>, fact: &AlertProgressFact) -> Result<()> {

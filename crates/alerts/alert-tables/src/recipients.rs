@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use alphorn_model::{
     Position, TimestampMs,
     alert::{Answer, Channel, DeliveryOutcome, Stage},
-    fact::NewRecipient,
     reach::Obstacle,
 };
 use alphorn_store::{
@@ -62,6 +61,9 @@ pub struct Recipient {
     /// Set for a person of another site.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub remote: Option<Box<RemoteDetails>>,
+    /// Whether this site has alerted such a person itself, because it did not reach theirs.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_alerted_here: bool,
     /// The number of the last update or end that was sent by e-mail, text message or call, and its outcomes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub follow_up: Option<(usize, BTreeMap<Channel, DeliveryOutcome>)>,
@@ -93,6 +95,9 @@ pub struct RemoteDetails {
     pub phone: Option<String>,
     /// What keeps the alert from reaching the person.
     pub obstacles: Vec<Obstacle>,
+    /// Whether all this is from a copy, because the site has not reported the person yet.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_unconfirmed: bool,
 }
 
 impl Recipient {
@@ -121,12 +126,6 @@ pub impl Reader<'_> {
 }
 
 /// Adds a recipient. Returns false if the person already is one.
-pub(super) fn add(write: &Write<'_>, alert: &Alert, new: &NewRecipient) -> Result<bool> {
-    let NewRecipient { user, department, deputy_of } = new.clone();
-    insert(write, alert, &Recipient { user, department, deputy_of, ..Recipient::default() })
-}
-
-/// Like [`add`], with all fields.
 pub(super) fn insert(write: &Write<'_>, alert: &Alert, recipient: &Recipient) -> Result<bool> {
     let (id, user, changed) = (&alert.id, &recipient.user, alert.origin().map(|_| write.pos.0));
     let is_new = write.run(

@@ -2,8 +2,8 @@
 
 use alphorn_model::{
     TimestampMs,
-    alert::{Stage, Step, Target},
-    site_alert::{Progress, RemoteRecipient, SiteProblem, SiteReport},
+    alert::{Notice, Stage, Step, Target},
+    site_alert::{CopiedRecipient, Progress, RemoteRecipient, SiteProblem, SiteReport, StandIn},
 };
 use alphorn_store::{
     Reader, Result, Write,
@@ -12,7 +12,8 @@ use alphorn_store::{
 use serde::{Deserialize, Serialize};
 
 use super::{
-    answers::count_answer, recipients, recipients::Recipient, recipients::RemoteDetails, state, state::Alert,
+    answers::count_answer, deliveries, recipients, recipients::Recipient, recipients::RemoteDetails, state,
+    state::Alert,
 };
 use crate::prelude::*;
 
@@ -38,6 +39,23 @@ pub struct SiteLink {
     /// The audiences that it does not know.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unknown: Vec<Target>,
+    /// Its people who are recipients because they belong to a group or rota elsewhere.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub visitors: Vec<String>,
+    /// What this site has done in its place.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stand_in: Option<StandInState>,
+}
+
+/// What this site has done for another one that it did not reach.
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+pub struct StandInState {
+    /// The number of steps.
+    pub steps: usize,
+    /// The number of people.
+    pub people: u32,
+    /// When the copy was last confirmed; `None` if there is none.
+    pub copied_at: Option<TimestampMs>,
 }
 
 fn site_link(reader: &Reader<'_>, alert: &str, site: &str) -> Result<Option<SiteLink>> {
@@ -66,6 +84,61 @@ pub(super) fn add(write: &Write<'_>, alert: &Alert, step: &Step) -> Result<u32> 
         }
     }
     Ok(count)
+}
+
+/// Notes that a site has to alert one of its people, from the step with this index on.
+pub(super) fn add_visitor(
+    write: &Write<'_>,
+    alert: &Alert,
+    site: &str,
+    (user, step): (&str, usize),
+) -> Result<()> {
+    // The alert does not wait for such a site, because it has the person as a recipient already.
+    let new =
+        || SiteLink { site: site.to_owned(), first_step: step, has_reported: true, ..SiteLink::default() };
+    let mut link = site_link(&write.reader(), &alert.id, site)?.unwrap_or_else(new);
+
+    link.visitors.push(user.to_owned());
+    link.stand_in.iter_mut().for_each(|stand_in| stand_in.steps = 0);
+    save(write, &alert.id, &link, true)
+}
+
+pub(super) fn apply_stand_in(write: &Write<'_>, stand_in: &StandIn) -> Result<()> {
+    let reader = write.reader();
+    let Some((mut alert, mut link)) =
+        reader.alert(&stand_in.alert)?.zip(site_link(&reader, &stand_in.alert, &stand_in.site)?)
+    else {
+        return Ok(());
+    };
+    let mut people = link.stand_in.map_or(0, |before| before.people);
+
+    let is_needed = alert.closure.is_none() && !alert.filled;
+    for CopiedRecipient { user, name, department, phone } in
+        stand_in.people.iter().filter(|_| is_needed).cloned()
+    {
+        let details = RemoteDetails {
+            site: link.site.clone(),
+            name,
+            phone,
+            obstacles: Vec::new(),
+            is_unconfirmed: true,
+        };
+        let new = Recipient { user, department, remote: Some(Box::new(details)), ..Recipient::default() };
+        alert.recipients += u32::from(recipients::insert(write, &alert, &new)?);
+
+        let mut has_answered = false;
+        recipients::update(write, &alert.id, &new.user, |recipient| {
+            has_answered = recipient.answer.is_some();
+            people += u32::from(!std::mem::replace(&mut recipient.is_alerted_here, true));
+        })?;
+        for &channel in stand_in.channels.iter().filter(|_| !has_answered) {
+            deliveries::queue_one(write, &alert, Notice::Alert, channel, &new.user)?;
+        }
+    }
+
+    link.stand_in = Some(StandInState { steps: stand_in.steps, people, copied_at: stand_in.copied_at });
+    state::save(write, &alert)?;
+    save(write, &alert.id, &link, true)
 }
 
 /// Notes that the sites have to learn of the end of an alert. One that has ended can still be withdrawn.
@@ -123,7 +196,13 @@ fn apply_recipient(write: &Write<'_>, id: &str, link: &mut SiteLink, remote: &Re
     let Some(mut alert) = write.reader().alert(id)? else { return Ok(()) };
     let RemoteRecipient { user, name, department, phone, stage, answer, remark, attempts, obstacles } =
         remote.clone();
-    let details = Some(Box::new(RemoteDetails { site: link.site.clone(), name, phone, obstacles }));
+    let details = Some(Box::new(RemoteDetails {
+        site: link.site.clone(),
+        name,
+        phone,
+        obstacles,
+        is_unconfirmed: false,
+    }));
     let new = Recipient { user: user.clone(), department, remote: details.clone(), ..Recipient::default() };
     if recipients::insert(write, &alert, &new)? {
         alert.recipients += 1;
@@ -140,8 +219,17 @@ fn apply_recipient(write: &Write<'_>, id: &str, link: &mut SiteLink, remote: &Re
     recipients::update(write, id, &user, |recipient| {
         recipient.stage = recipient.stage.max(stage.min(Stage::Seen));
         recipient.remark = remark.filter(|_| !is_relayed).or(recipient.remark.take());
-        recipient.attempts =
-            attempts.into_iter().map(|(channel, outcome, at)| (channel, (outcome, at))).collect();
+
+        // Of the attempts of both sites, one that has handed the message over says more.
+        recipient.attempts.retain(|_, _| recipient.is_alerted_here);
+        for (channel, outcome, at) in attempts {
+            let known = recipient.attempts.entry(channel).or_insert((outcome, at));
+            if outcome.is_handed_over() || !known.0.is_handed_over() {
+                *known = (outcome, at);
+            }
+        }
+
+        link.recipients += u32::from(recipient.remote.as_ref().is_some_and(|known| known.is_unconfirmed));
         recipient.remote = details;
     })
 }

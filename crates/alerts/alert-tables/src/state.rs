@@ -68,6 +68,9 @@ pub struct Alert {
     /// For the rehearsal of an outage: the ids of the only providers and push gateways that it uses.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub inside: Option<Vec<String>>,
+    /// In a rehearsal: the server name of a site that counts as cut off.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cut_off: Option<String>,
     /// When its lifetime began again, because the clock had jumped.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restarted_at: Option<TimestampMs>,
@@ -207,6 +210,12 @@ impl Alert {
     #[must_use]
     pub fn next_step_index(&self) -> usize {
         if self.is_repeating() { self.plan.steps.len().saturating_sub(1) } else { self.steps_at.len() }
+    }
+
+    /// The index of the last step that was taken.
+    #[must_use]
+    pub fn last_step_index(&self) -> usize {
+        self.steps_at.len().min(self.plan.steps.len()).saturating_sub(1)
     }
 
     const fn is_repeating(&self) -> bool {

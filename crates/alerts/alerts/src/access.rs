@@ -7,7 +7,7 @@ use alphorn_alert_tables::{Alert, Incident, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{
     Refusal, Role, Standing,
-    alert::{Plan, Roles, Severity, is_service},
+    alert::{Plan, Roles, Severity, Target, is_service},
     incident::IncidentChange,
     integration::{Source, SourceFormat},
     place::is_place,
@@ -132,6 +132,24 @@ impl Access {
         let templates = &self.roles.templates;
         self.roles.sender >= Some(severity)
             && (templates.is_empty() || templates.iter().any(|id| Some(id.as_str()) == template))
+    }
+
+    /// Refuses a plan for a site to which the role of the sender does not extend.
+    pub(crate) fn check_sites(&self, plan: &Plan) -> Result<(), Refusal> {
+        let allowed = &self.roles.sites;
+        let own = crate::site_names::site_of(&self.user);
+        let mut sites = crate::plan::targets(plan).map(|target| match target {
+            Target::Person(user) => crate::site_names::site_of(user),
+            other => other.remote().map_or(own, |(site, _)| site),
+        });
+
+        match sites.find(|site| !allowed.is_empty() && allowed.iter().all(|one| one != site)) {
+            Some(site) => Err(Refusal::forbidden(format!(
+                "you can alert only {}, and not {site}",
+                allowed.join(" and ")
+            ))),
+            None => Ok(()),
+        }
     }
 
     /// Planners, and senders who can write their own alerts.

@@ -100,6 +100,10 @@ pub enum AlertRequest {
         /// Allow sending only this template; can be repeated.
         #[arg(long = "template", value_name = "ID", requires = "sender")]
         templates: Vec<String>,
+        /// Allow alerting only the site with this server name; can be repeated.
+        #[arg(long = "site", value_name = "SERVER", requires = "sender")]
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        sites: Vec<String>,
         /// Allow following and managing all alerts.
         #[arg(long)]
         officer: bool,

@@ -20,8 +20,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::queries::Queries as _;
 use crate::{
-    duty::on_call,
-    people::{is_active, is_active_account, is_member, profile_text},
+    duty::on_call_anywhere,
+    people::{is_active, is_active_account, is_colleague, is_member, profile_text},
+    site_names::{department_at, site_of},
+    visitors,
 };
 
 /// Most recipients of one alert.
@@ -40,18 +42,18 @@ const CHOICES_MAX: usize = 2_000;
 /// A group of people, or a rota.
 #[derive(Serialize, Deserialize, JsonSchema)]
 pub(crate) struct Group {
-    id: String,
-    name: String,
+    pub(crate) id: String,
+    pub(crate) name: String,
 }
 
 /// The audiences of a site.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 pub(crate) struct Audiences {
-    rotas: Vec<Group>,
-    groups: Vec<Group>,
-    departments: Vec<String>,
-    roles: Vec<String>,
-    sites: Vec<String>,
+    pub(crate) rotas: Vec<Group>,
+    pub(crate) groups: Vec<Group>,
+    pub(crate) departments: Vec<String>,
+    pub(crate) roles: Vec<String>,
+    pub(crate) sites: Vec<String>,
     /// The places of this site.
     #[serde(default)]
     pub(crate) places: Vec<Group>,
@@ -95,7 +97,9 @@ pub fn check_target(reader: &Reader<'_>, user: &str, target: &Target) -> Result<
         Target::Place(id) if reader.place(id)?.is_none_or(|stored| stored.is_deleted) => {
             Refusal::invalid_param("unknown place")
         }
-        Target::Person(id) if reader.account(id)?.is_none() => Refusal::invalid_param("unknown person"),
+        Target::Person(id) if reader.account(id)?.is_none() && !is_colleague(reader, id)? => {
+            Refusal::invalid_param("unknown person")
+        }
         Target::Room(id) if !is_member(reader, id, user)? => Refusal::forbidden("you are not in this room"),
         Target::Remote(path) if target.remote().is_some() => {
             return Ok(check_line("an audience at another site", path, 1..=600)?);
@@ -106,7 +110,7 @@ pub fn check_target(reader: &Reader<'_>, user: &str, target: &Target) -> Result<
     Err(refusal.into())
 }
 
-/// Returns the people of an audience, and stops when there are more than [`RECIPIENTS_MAX`].
+/// Returns the people of an audience whose account is here, and stops when there are more than [`RECIPIENTS_MAX`].
 pub fn resolve(
     reader: &Reader<'_>,
     audience: &[Target],
@@ -122,7 +126,7 @@ pub fn resolve(
             Target::Site(name) => reader.people_by_work(SITE, name, CANDIDATES_MAX)?,
             Target::Remote(_) | Target::Place(_) => continue,
             Target::Person(id) => vec![id.clone()],
-            Target::OnCall(id) => on_call(reader, id, now)?,
+            Target::OnCall(id) => on_call_anywhere(reader, id, now)?,
             Target::Room(id) => {
                 let Some(room) = reader.room(id)? else { continue };
                 let members = reader.members_with_membership(room.nid, Membership::Join, CANDIDATES_MAX)?;
@@ -138,18 +142,16 @@ pub fn resolve(
     Ok(people)
 }
 
-/// Returns the people and the places of an audience. With `is_only_people`, only the places that it names.
+/// Returns the people and the places of an audience.
 pub(crate) fn resolve_with_places(
     reader: &Reader<'_>,
     audience: &[Target],
-    is_only_people: bool,
     now: TimestampMs,
 ) -> Result<BTreeSet<String>, ReadError> {
     let mut recipients = resolve(reader, audience, now)?;
     for stored in reader.places()? {
         let includes = |target: &Target| match target {
             Target::Place(id) => *id == stored.id,
-            _ if is_only_people => false,
             Target::Department(name) => *name == stored.place.department,
             Target::Site(name) => *name == stored.place.site,
             other => *other == Target::Everybody,
@@ -159,15 +161,18 @@ pub(crate) fn resolve_with_places(
     Ok(recipients)
 }
 
-/// Returns the people and places of a step. A call for help is silent at its own place, and other sites know only people.
+/// Returns the people and places of a step. A call for help is silent at its own place. Visitors are left to the site that sends.
 fn resolve_step(
     reader: &Reader<'_>,
     sender: &str,
     step: &Step,
     now: TimestampMs,
 ) -> Result<BTreeSet<String>, ReadError> {
-    let mut recipients = resolve_with_places(reader, &step.audience, false, now)?;
-    recipients.retain(|id| !is_place(id) || (id != sender && !sender.starts_with(SITE_PREFIX)));
+    let mut recipients = resolve_with_places(reader, &step.audience, now)?;
+    recipients.retain(|id| !is_place(id) || id != sender);
+    if !sender.starts_with(SITE_PREFIX) {
+        recipients.extend(visitors::resolve(reader, &step.audience, now)?);
+    }
     Ok(recipients)
 }
 
@@ -261,6 +266,9 @@ pub fn new_recipient(
 ) -> Result<NewRecipient, ReadError> {
     let department = match user.strip_prefix(PLACE_PREFIX) {
         Some(id) => reader.place(id)?.map(|stored| stored.place.department),
+        None if let Some(visitor) = reader.site_person(&user)? => {
+            Some(department_at(site_of(&user), visitor.profile.get(DEPARTMENT).map_or("", String::as_str)))
+        }
         None => profile_text(reader, &user, DEPARTMENT)?,
     };
     let department = department.unwrap_or_default();

@@ -139,6 +139,7 @@ impl NewAlert {
             return Err(Refusal::forbidden(message).into());
         }
         check_plan(reader, &access.user, &plan, template.as_ref())?;
+        access.check_sites(&plan)?;
         // An outdated template must not prevent an alert. The sender replaces an officer who has left.
         if let Some(officer) = &plan.duty_officer
             && !Access::of(reader, officer)?.roles.officer

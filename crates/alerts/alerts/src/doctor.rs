@@ -34,6 +34,11 @@ let remedy = "calls use eSpeak NG instead, or only alarm tones: correct the prog
 let failure = voice.speech.failure().filter(|_| voice.route.is_set_up());
 Ok(Vec::from_iter(failure.map(|error| Finding::fault("speech", error, remedy))))
 });
+    node.checks.add(
+        Check::rarely("copies", "reference/organisation.md#copies"),
+        alerts,
+        crate::sites::overview::check,
+    );
     node.checks.add(Check::rarely("readiness", "outage.md#are-we-ready"), alerts, readiness::check);
     locations::hosts(&alerts.settings).iter().for_each(|host| alphorn_egress::keep_resolved(host));
 }

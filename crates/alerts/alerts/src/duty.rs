@@ -14,7 +14,7 @@ use alphorn_store::Reader;
 use crate::queries::rotas::RotaQueries as _;
 use crate::{
     access::officers,
-    people::is_active,
+    people::{is_active, is_colleague},
     schedule::{Shift, final_shifts},
 };
 
@@ -31,7 +31,7 @@ pub fn shifts_with(
     let mut known = HashMap::<String, bool>::new();
     final_shifts(rota, reader.roster_shifts(id, within)?, overrides, within, |user| match known.get(user) {
         Some(active) => Ok(*active),
-        None => Ok(*known.entry(user.to_owned()).or_insert(is_active(reader, user)?)),
+        None => Ok(*known.entry(user.to_owned()).or_insert(is_colleague(reader, user)?)),
     })
 }
 
@@ -46,9 +46,22 @@ pub fn on_duty(reader: &Reader<'_>, stored: &StoredRota, at: TimestampMs) -> Res
 }
 
 /// Returns whom an alert to a rota reaches. If the rota was deleted or has no active account left, these are the officers.
-pub fn on_call(reader: &Reader<'_>, id: &str, at: TimestampMs) -> Result<Vec<String>, ReadError> {
+pub(crate) fn on_call_anywhere(
+    reader: &Reader<'_>,
+    id: &str,
+    at: TimestampMs,
+) -> Result<Vec<String>, ReadError> {
     let people = reader.rota(id)?.map(|stored| on_duty(reader, &stored, at)).transpose()?.unwrap_or_default();
     if people.is_empty() { officers(reader) } else { Ok(people) }
+}
+
+/// Returns those on call whose account is at this site, and else the officers. The server can bring only them into a room.
+pub fn on_call(reader: &Reader<'_>, id: &str, at: TimestampMs) -> Result<Vec<String>, ReadError> {
+    let mut local = Vec::new();
+    for user in on_call_anywhere(reader, id, at)? {
+        local.extend(is_active(reader, &user)?.then_some(user));
+    }
+    if local.is_empty() { officers(reader) } else { Ok(local) }
 }
 
 /// Returns the ids of the rotas to which an alert has gone so far.

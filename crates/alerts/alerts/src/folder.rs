@@ -22,6 +22,7 @@ use crate::{
     audience::resolve,
     link::{ID_CHARS, short_hash},
     people::Person,
+    service::Alerts,
 };
 
 const NAMES_MAX: usize = 100;
@@ -29,13 +30,44 @@ const NAMES_MAX: usize = 100;
 /// An item as it is published.
 #[derive(Serialize, JsonSchema)]
 pub(crate) struct PublishedItem {
-    id: String,
-    item: FolderItem,
-    published_at: TimestampMs,
+    pub(crate) id: String,
+    pub(crate) item: FolderItem,
+    pub(crate) published_at: TimestampMs,
     /// The size of its file.
-    size_bytes: u64,
+    pub(crate) size_bytes: u64,
     /// Whether its file was deleted or quarantined on the server.
-    file_missing: bool,
+    pub(crate) file_missing: bool,
+    /// Set if another site has published it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    origin: Option<ItemOrigin>,
+}
+
+/// The site that has published an item.
+#[derive(Serialize, JsonSchema)]
+struct ItemOrigin {
+    /// The name that people see.
+    name: String,
+    /// When that site last confirmed this site's copy.
+    copied_at: TimestampMs,
+}
+
+/// Returns the items of all audiences, and then those that other sites have published for everybody.
+pub(crate) fn with_copied_items(
+    reader: &Reader<'_>,
+    alerts: &Alerts,
+) -> Result<Vec<PublishedItem>, ReadError> {
+    let mut items = all_items(reader)?;
+    for (server, (copy, copied_at)) in alerts.settings.copies.all() {
+        items.extend(copy.folder.iter().map(|(id, copied)| PublishedItem {
+            id: format!("{server} {id}"),
+            item: copied.item.clone(),
+            published_at: copied.published_at,
+            size_bytes: copied.size_bytes,
+            file_missing: false,
+            origin: Some(ItemOrigin { name: alerts.name_of_site(&server), copied_at }),
+        }));
+    }
+    Ok(items)
 }
 
 fn media_id(file: &FolderFile) -> &str {
@@ -59,7 +91,7 @@ pub(crate) fn all_items(reader: &Reader<'_>) -> Result<Vec<PublishedItem>, ReadE
         let upload = item.file.as_ref().map(|file| upload_of(reader, file)).transpose()?.flatten();
         let file_missing = item.file.is_some() && upload.is_none();
         let size_bytes = upload.and_then(|upload| upload.size_bytes).unwrap_or(0);
-        items.push(PublishedItem { id, item, published_at, size_bytes, file_missing });
+        items.push(PublishedItem { id, item, published_at, size_bytes, file_missing, origin: None });
     }
     Ok(items)
 }
@@ -121,13 +153,17 @@ pub(crate) struct FolderCoverage {
 }
 
 impl FolderCoverage {
-    pub(crate) fn read(reader: &Reader<'_>, now: TimestampMs) -> Result<Self, ReadError> {
-        let items = all_items(reader)?;
+    pub(crate) fn read(reader: &Reader<'_>, alerts: &Alerts) -> Result<Self, ReadError> {
+        let items = with_copied_items(reader, alerts)?;
         let incomplete =
             items.iter().filter(|one| one.file_missing).map(|one| one.item.title.clone()).collect();
-        let mut coverage = Self { items: items.len(), incomplete, ..Self::default() };
+        let mut coverage = Self {
+            items: items.iter().filter(|one| one.origin.is_none()).count(),
+            incomplete,
+            ..Self::default()
+        };
 
-        for user in resolve(reader, &[Target::Everybody], now)? {
+        for user in resolve(reader, &[Target::Everybody], alerts.engine.now_ms())? {
             let version = Some(Audiences::of(reader, &user)?.version(&items));
             let current_before = coverage.devices_current;
             for copy in copies(reader, &user)?.into_values() {

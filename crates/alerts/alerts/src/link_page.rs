@@ -97,13 +97,15 @@ async fn find(alerts: &Alerts, token: &str) -> Result<View, Refusal> {
         // The link is genuine, so another node has sent it, and this one has not applied the record yet.
         let (alert, recipient) = found.ok_or_else(Refusal::node_behind)?;
         let end = alert.closure.as_ref().map_or(alert.expires_at(), |closure| closure.at);
-        if now > end.saturating_add(GRACE_MS) || !is_active(reader, &recipient.user)? {
+        if now > end.saturating_add(GRACE_MS)
+            || !(recipient.is_alerted_here || is_active(reader, &recipient.user)?)
+        {
             return Err(unknown_alert().into());
         }
 
         let alert = reader.translate(alert, &recipient.user)?;
         Ok(View {
-            name: Person::find(reader, &recipient.user)?.name,
+            name: Person::of_recipient(reader, &recipient)?.name,
             text: current_text(reader, &alert)?,
             help: help_status(reader, &alert, &recipient)?,
             alert,

@@ -6,6 +6,7 @@ use alphorn_engine::ReadError;
 use alphorn_model::{
     alert::{Channel, is_service},
     cap::CAP_PREFIX,
+    feature_level::SIXTH,
     integration::SOURCE_PREFIX,
     place::{PLACE_PREFIX, is_place},
     reach::Cause,
@@ -15,7 +16,7 @@ use alphorn_store::{Account, Membership, Reader};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::service::Settings;
+use crate::{copies::items::CopiedPerson, service::Settings};
 
 /// The sender of an alert that was raised by phone is this text, followed by the place or else the number. Unlike with its
 /// button, the place stays a recipient.
@@ -51,6 +52,9 @@ impl Person {
             }
             None if is_service(user, user) => Some("Alphorn".to_owned()),
             Some(id) => reader.alert_source(id)?.map(|stored| stored.source.name),
+            None if let Some(mut colleague) = reader.site_person(user)? => {
+                colleague.profile.remove("displayname").map(|name| line(&name))
+            }
             None => profile_text(reader, user, "displayname")?,
         };
         let name = name.unwrap_or_else(|| user.to_owned());
@@ -88,6 +92,11 @@ pub fn is_active(reader: &Reader<'_>, user: &str) -> Result<bool, ReadError> {
     Ok(reader.account(user)?.is_some_and(|account| is_active_account(&account)))
 }
 
+/// Returns true if a person has an active account here or at another site.
+pub fn is_colleague(reader: &Reader<'_>, user: &str) -> Result<bool, ReadError> {
+    Ok(is_active(reader, user)? || (reader.site_person(user)?.is_some() && reader.feature_level()? >= SIXTH))
+}
+
 /// Returns true if a user has joined a room.
 pub fn is_member(reader: &Reader<'_>, room: &str, user: &str) -> Result<bool, ReadError> {
     let Some(room) = reader.room(room)? else { return Ok(false) };
@@ -98,8 +107,11 @@ pub fn is_member(reader: &Reader<'_>, room: &str, user: &str) -> Result<bool, Re
 pub fn profile_text(reader: &Reader<'_>, user: &str, key: &str) -> Result<Option<String>, ReadError> {
     let text: Option<String> =
         reader.profile_field(user, key)?.and_then(|value| serde_json::from_str(value.get()).ok());
-    let line = |text: String| text.trim().chars().filter(|c| !c.is_control()).take(FIELD_CHARS_MAX).collect();
-    Ok(text.map(line).filter(|text: &String| !text.is_empty()))
+    Ok(text.map(|text| line(&text)).filter(|text| !text.is_empty()))
+}
+
+fn line(text: &str) -> String {
+    text.trim().chars().filter(|c| !c.is_control()).take(FIELD_CHARS_MAX).collect()
 }
 
 /// Returns the address at which a channel reaches a person.
@@ -119,7 +131,7 @@ pub(crate) fn addresses(
     user: &str,
     channel: Channel,
 ) -> Result<Vec<String>, ReadError> {
-    let exists = is_place(user) || is_active(reader, user)?;
+    let exists = is_place(user) || is_active(reader, user)? || settings.copies.person(user).is_some();
     Ok(if exists {
         addresses_or_cause(reader, settings, user, channel)?.unwrap_or_default()
     } else {
@@ -134,13 +146,40 @@ pub(crate) fn addresses_or_cause(
     user: &str,
     channel: Channel,
 ) -> Result<Result<Vec<String>, Cause>, ReadError> {
+    if let Some(person) = settings.copies.person(user) {
+        return Ok(copied_addresses(settings, &person, channel));
+    }
     let written = match channel {
         Channel::Chat => return Ok(Ok(vec![user.to_owned()])),
         Channel::Email => Vec::from_iter(profile_text(reader, user, EMAIL)?),
         Channel::Sms => numbers(reader, user)?.collect(),
         Channel::Voice => phones(reader, user)?,
     };
+    Ok(usable_addresses(settings, channel, written))
+}
 
+/// Returns the addresses of a person of another site, from its copy. That site's extensions do not ring from here.
+pub(crate) fn copied_addresses(
+    settings: &Settings,
+    person: &CopiedPerson,
+    channel: Channel,
+) -> Result<Vec<String>, Cause> {
+    let written = match channel {
+        Channel::Chat => return Err(Cause::NoDevice),
+        Channel::Email => Vec::from_iter(person.email.clone()),
+        Channel::Sms | Channel::Voice => person.mobile.iter().chain(&person.phone).cloned().collect(),
+    };
+
+    let mut addresses = usable_addresses(settings, channel, written)?;
+    addresses.retain(|address| channel != Channel::Voice || address.starts_with('+'));
+    if addresses.is_empty() { Err(Cause::UnusableAddress) } else { Ok(addresses) }
+}
+
+fn usable_addresses(
+    settings: &Settings,
+    channel: Channel,
+    written: Vec<String>,
+) -> Result<Vec<String>, Cause> {
     let mut usable = Vec::new();
     let mut cause = Cause::NoAddress;
     for text in written {
@@ -154,7 +193,7 @@ pub(crate) fn addresses_or_cause(
             Err(why) => cause = why,
         }
     }
-    Ok(if usable.is_empty() { Err(cause) } else { Ok(usable) })
+    if usable.is_empty() { Err(cause) } else { Ok(usable) }
 }
 
 /// Returns the phones of a person or place as they are written. The extension comes first, because it still rings when the lines

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use alphorn_alert_tables::prelude::*;
 use alphorn_engine::ReadError;
 use alphorn_model::{
+    TimestampMs,
     alert::{Channel, Severity, Target},
     reach::{Cause, Obstacle},
     site_alert::SiteProblem,
@@ -15,9 +16,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     audience::resolve_with_places,
+    copies::items::CopiedPerson,
     health::{CHANNELS, ordinary_budget},
-    people::Person,
-    service::Alerts,
+    people::{Person, copied_addresses},
+    service::{Alerts, Settings},
 };
 
 const UNREACHABLE_NAMES_MAX: usize = 100;
@@ -36,8 +38,6 @@ pub(crate) struct Audience {
     /// The severity, which decides how much of the budgets the alert can use; by default, `critical`.
     #[serde(default)]
     severity: Option<Severity>,
-    #[serde(skip)]
-    pub(crate) is_only_people: bool,
 }
 
 /// Another site.
@@ -53,6 +53,8 @@ pub(crate) struct SiteState {
     pub(crate) detail: Option<String>,
     /// The audiences that it does not know. It alerts the others, and its officers in place of a rota.
     pub(crate) unknown: Vec<Target>,
+    /// When it last confirmed the copy with which this site alerts its people if it is not reached; `null` without a copy.
+    pub(crate) copied_at: Option<TimestampMs>,
 }
 
 /// A person whom no channel reaches.
@@ -71,7 +73,7 @@ struct ObstacleCount {
     count: u32,
 }
 
-/// Whom an audience would reach. People of other sites are included if their site has responded.
+/// Whom an audience would reach. People of other sites are included if their site has responded, or from its copy.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 pub(crate) struct Preview {
     /// The number of people.
@@ -118,7 +120,7 @@ impl Preview {
         let is_used = |channel| {
             channel == Channel::Chat || request.channels.as_ref().is_none_or(|used| used.contains(&channel))
         };
-        for user in resolve_with_places(reader, &request.audience, request.is_only_people, now)? {
+        for user in resolve_with_places(reader, &request.audience, now)? {
             let (mut obstacles, mut is_reached, mut needs_open_app) = (Vec::new(), false, false);
             for channel in reach.channels_of(&user) {
                 let count = preview.count_of(channel);
@@ -158,6 +160,36 @@ impl Preview {
         match self.obstacles.iter_mut().find(|known| known.obstacle == obstacle) {
             Some(known) => known.count = known.count.saturating_add(count),
             None => self.obstacles.push(ObstacleCount { obstacle, count }),
+        }
+    }
+
+    /// Adds people of a site that is not reached, whom this one would alert through its own gateways.
+    pub(crate) fn add_copied<'a>(
+        &mut self,
+        settings: &Settings,
+        people: impl Iterator<Item = (&'a String, &'a CopiedPerson)>,
+    ) {
+        for (user, person) in people {
+            let mut obstacles = Vec::new();
+            for channel in CHANNELS {
+                let is_set_up = settings.route(channel).is_set_up();
+                let cause = if is_set_up {
+                    copied_addresses(settings, person, channel).err()
+                } else {
+                    Some(Cause::NotConfigured)
+                };
+                *self.count_of(channel) += u32::from(cause.is_none());
+                obstacles.extend(cause.map(|cause| Obstacle { channel, cause }));
+            }
+
+            self.recipients += 1;
+            if obstacles.len() == CHANNELS.len() {
+                self.unreachable += 1;
+                obstacles.iter().for_each(|obstacle| self.count_obstacle(*obstacle, 1));
+                let person = Person { user_id: user.clone(), name: person.name.clone() };
+                self.unreachable_people.push(UnreachablePerson { person, obstacles });
+                self.unreachable_people.truncate(UNREACHABLE_NAMES_MAX);
+            }
         }
     }
 

@@ -249,7 +249,9 @@ impl Reach {
             return self.without_internet(inside.clone()).obstacles_of(reader, alert, recipient);
         }
 
-        if let Some(remote) = &recipient.remote {
+        if let Some(remote) =
+            recipient.remote.as_ref().filter(|remote| !(remote.is_unconfirmed && recipient.is_alerted_here))
+        {
             return Ok(remote.obstacles.clone());
         }
         let (pending, mut obstacles) = (reader.pending_channels(&alert.id, &recipient.user)?, Vec::new());

@@ -4,7 +4,7 @@ pub mod cli;
 
 use std::time::Duration;
 
-use alphorn_alert_tables::{Alert, Recipient, prelude::*};
+use alphorn_alert_tables::{Alert, Recipient, SiteLink, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::alert::{AnswerWay, Channel, DeliveryOutcome, Stage, Target};
 use alphorn_model::fact::{Actor, AuditAction};
@@ -15,7 +15,7 @@ use alphorn_worker::NextRound;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::queries::Queries as _;
+use crate::queries::{Queries as _, sites::SiteQueries as _};
 use crate::{
     audience::{RECIPIENTS_MAX, resolve_with_places},
     commands::audit,
@@ -60,7 +60,7 @@ pub(crate) struct OutageReach {
 impl OutageReach {
     pub(crate) fn predict(reader: &Reader<'_>, alerts: &Alerts) -> Result<Self, ReadError> {
         let people =
-            Vec::from_iter(resolve_with_places(reader, &[Target::Everybody], false, alerts.engine.now_ms())?);
+            Vec::from_iter(resolve_with_places(reader, &[Target::Everybody], alerts.engine.now_ms())?);
         let inside = locations::inside_ids(&locations::services(reader, &alerts.settings, &people)?);
         let (reach, mut all) = (alerts.reach(reader)?.without_internet(inside), Self::default());
         for user in &people {
@@ -94,6 +94,9 @@ pub(crate) struct Rehearsal {
     pub(crate) answered: u32,
     /// The ids of the providers and push gateways that it has used.
     pub(crate) inside: Vec<String>,
+    /// The server name of the site that has counted as cut off. Its people are included.
+    #[serde(default)]
+    pub(crate) cut_off: Option<String>,
     #[serde(flatten)]
     pub(crate) reach: OutageReach,
 }
@@ -116,7 +119,14 @@ impl Rehearsal {
                 reach.add(reader, &recipient.user, silence)?;
             }
         }
+        // The people of a site that is cut off become recipients a moment later.
+        let is_pending = |link: &SiteLink| {
+            alert.cut_off.as_ref() == Some(&link.site) && link.stand_in.is_none_or(|done| done.steps == 0)
+        };
+        reach.waiting +=
+            u32::from(alert.closure.is_none() && reader.site_links(&alert.id)?.iter().any(is_pending));
         Ok(Self {
+            cut_off: alert.cut_off.clone(),
             alert_id: alert.id.clone(),
             sent_at: alert.raised_at,
             answered: alert.answered,

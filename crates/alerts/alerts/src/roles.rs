@@ -33,10 +33,17 @@ pub(crate) fn is_alone(reader: &Reader<'_>) -> Result<bool, ReadError> {
 pub(crate) fn immediate_part(old: &Roles, new: &Roles, is_own: bool) -> Roles {
     let adds_templates = !old.templates.is_empty()
         && (new.templates.is_empty() || new.templates.iter().any(|id| !old.templates.contains(id)));
-    let sends_more = new.sender > old.sender || (new.sender.is_some() && adds_templates);
+    let adds_sites = !old.sites.is_empty()
+        && (new.sites.is_empty() || new.sites.iter().any(|site| !old.sites.contains(site)));
+    let sends_more = new.sender > old.sender || (new.sender.is_some() && (adds_templates || adds_sites));
     let mut roles = new.clone();
     if sends_more && (is_own || new.sender == Some(Severity::Critical)) {
         roles.sender = old.sender.min(new.sender);
+        if adds_sites {
+            roles.sites.clone_from(&old.sites);
+            roles.sites.retain(|site| new.sites.is_empty() || new.sites.contains(site));
+            roles.sender = roles.sender.filter(|_| !roles.sites.is_empty());
+        }
         if adds_templates {
             roles.templates.clone_from(&old.templates);
             roles.templates.retain(|id| new.templates.is_empty() || new.templates.contains(id));
@@ -64,8 +71,15 @@ pub(crate) fn immediate_part(old: &Roles, new: &Roles, is_own: bool) -> Roles {
 pub async fn set_roles(engine: &Engine, actor: Actor, user: String, mut new: Roles) -> Result<(), Refusal> {
     check_range("the number of templates", new.templates.len(), 0..=50)?;
     new.templates.iter().try_for_each(|id| check_id(id))?;
+    check_range("the number of sites", new.sites.len(), 0..=50)?;
+    if let Some(site) = new.sites.iter().find(|site| alphorn_model::ServerName::parse(site).is_err()) {
+        return Err(Refusal::invalid_param(format!(
+            "expected the server name of a site, found `{site:.100}`"
+        )));
+    }
     if new.sender.is_none() {
         new.templates.clear();
+        new.sites.clear();
     }
     let decision = engine.decide(Aggregate::User(user.clone()), move |reader| {
         let old = reader.alert_roles(&user)?;

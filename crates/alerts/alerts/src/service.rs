@@ -20,7 +20,7 @@ use alphorn_store::Reader;
 use alphorn_worker::clock::Instant;
 use tokio::sync::{Mutex, watch};
 
-use crate::{conferences::ConferenceHooks, desktop_hub::Hub, link::LinkKey};
+use crate::{conferences::ConferenceHooks, copies::Copies, desktop_hub::Hub, link::LinkKey};
 
 /// The configuration of alerts.
 pub struct Settings {
@@ -48,6 +48,8 @@ pub struct Settings {
     pub country_code: Option<u16>,
     /// The client for outgoing webhooks and CAP feeds.
     pub webhook_egress: Egress,
+    /// The copies of the other sites.
+    pub(crate) copies: Copies,
     /// Whether the API can connect a phone system and open the port for e-mail.
     pub allows_device_setup: bool,
 }
@@ -142,6 +144,15 @@ impl Alerts {
 
     pub(crate) fn federation(&self) -> Option<Arc<dyn Federation>> {
         self.neighbours.get()?.federation.as_ref()?.upgrade()
+    }
+
+    /// Returns the name of a site, if it is in the table of sites.
+    pub(crate) fn known_site(&self, server: &str) -> Option<String> {
+        self.federation()?.sites().iter().find(|site| site.server == server).map(|site| site.name.clone())
+    }
+
+    pub(crate) fn name_of_site(&self, server: &str) -> String {
+        self.known_site(server).unwrap_or_else(|| server.to_owned())
     }
 
     /// The rules for signing in, if they can end sessions.

@@ -1,13 +1,20 @@
 //! Alerts across sites. The site that sends an alert repeats its whole state to each other site in the audience, which raises
-//! an alert of its own, delivers it by its own channels, and responds with its recipients. See decision 0114.
+//! an alert of its own, delivers it by its own channels, and responds with its recipients. See decision 0114. If that fails, the
+//! sender stands in for the other site, with the copy that it keeps of it (decision 0168).
 
+mod feed;
+pub(crate) mod follower;
+pub(crate) mod overview;
 mod receiver;
 mod sender;
+mod stand_in;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use alphorn_alert_tables::{Alert, SiteLink};
-use alphorn_http::federation::{FederationError, FederationRequest};
+use alphorn_http::App;
+use alphorn_http::federation::{FederationError, FederationRequest, Site};
 use alphorn_model::{
     Refusal, ServerName, TimestampMs,
     alert::{Answer, Plan, Target},
@@ -22,10 +29,13 @@ pub use receiver::routes;
 pub(crate) use sender::run;
 
 use crate::{
-    audience::Audiences,
+    audience::{Audiences, Group},
+    copies::items::CopiedPerson,
     plan,
     preview::{Audience, Preview, SiteState},
     service::Alerts,
+    site_names::{NAME_CHARS_MAX, department_at, one_line, site_of},
+    visitors,
 };
 
 const BASE: &str = "/_alphorn/federation/v1/alerts";
@@ -60,6 +70,9 @@ struct AlertState {
     relayed: Vec<(String, Answer)>,
     /// The cursor of the last report that is stored.
     cursor: String,
+    /// People there who belong to a group or rota elsewhere, and whom it has not reported yet.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    visitors: Vec<String>,
 }
 
 /// The response to an [`AlertState`].
@@ -75,6 +88,9 @@ struct Changes {
     /// The audiences that the site does not know.
     #[serde(default)]
     unknown: Vec<Target>,
+    /// People of other sites who belong to the audience there. The sender alerts them, so that each counts once.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    visitors: Vec<String>,
 }
 
 impl SiteState {
@@ -82,10 +98,11 @@ impl SiteState {
         let (problem, detail) = failure.unzip();
         Self {
             server: server.to_owned(),
-            name: name_of(alerts, server),
+            name: alerts.name_of_site(server),
             problem,
             detail,
             unknown: Vec::new(),
+            copied_at: alerts.settings.copies.of(server).map(|(_, at)| at),
         }
     }
 }
@@ -103,6 +120,8 @@ pub(crate) struct SiteProgress {
     is_current: bool,
     /// The number of recipients that it has reported.
     recipients: u32,
+    /// How many of its people this site has alerted itself, with the copy of `copied_at`; `null` if that was not necessary.
+    alerted_from_here: Option<u32>,
 }
 
 impl SiteProgress {
@@ -111,14 +130,29 @@ impl SiteProgress {
         let (failure, since) =
             link.problem.map(|(problem, detail, since)| ((problem, detail), since)).unzip();
         let (problem, detail) = failure.unzip();
-        let state =
-            SiteState { name: link.site.clone(), server: link.site, problem, detail, unknown: link.unknown };
-        Self { state, since, has_alert: link.recipients > 0, is_current, recipients: link.recipients }
+        let copied_at = link.stand_in.and_then(|stand_in| stand_in.copied_at);
+        let state = SiteState {
+            name: link.site.clone(),
+            server: link.site,
+            problem,
+            detail,
+            unknown: link.unknown,
+            copied_at,
+        };
+        let alerted_from_here = link.stand_in.map(|stand_in| stand_in.people);
+        Self {
+            state,
+            since,
+            has_alert: link.recipients > 0,
+            is_current,
+            recipients: link.recipients,
+            alerted_from_here,
+        }
     }
 
     /// Replaces the server name by that of the table of sites.
     pub(crate) fn add_name(&mut self, alerts: &Alerts) {
-        self.state.name = name_of(alerts, &self.state.server);
+        self.state.name = alerts.name_of_site(&self.state.server);
     }
 }
 
@@ -133,6 +167,13 @@ pub(crate) struct SiteAudiences {
 
 type Failure = (SiteProblem, String);
 
+fn allowed_site(app: &App, origin: &ServerName) -> Result<Site, Refusal> {
+    let site = app.federation().and_then(|federation| federation.site(origin)).filter(|site| site.can_alert);
+    site.cloned().ok_or_else(|| {
+        Refusal::forbidden(format!("`accept_alerts` is not set for {origin} in its table of sites"))
+    })
+}
+
 fn progress(alert: &Alert, link: &SiteLink) -> Progress {
     // A check-in repeats its last step at each site by itself.
     let steps = alert.steps_at.len().min(alert.plan.steps.len()).saturating_sub(link.first_step);
@@ -143,14 +184,6 @@ fn progress(alert: &Alert, link: &SiteLink) -> Progress {
         filled: alert.filled,
         ending: alert.closure.as_ref().map(|closure| closure.ending),
     }
-}
-
-fn site_name(alerts: &Alerts, server: &str) -> Option<String> {
-    alerts.federation()?.sites().iter().find(|site| site.server == server).map(|site| site.name.clone())
-}
-
-fn name_of(alerts: &Alerts, server: &str) -> String {
-    site_name(alerts, server).unwrap_or_else(|| server.to_owned())
 }
 
 /// Returns the parts of an audience that are at a site, as that site names them.
@@ -167,7 +200,7 @@ fn targets_at(audience: &[Target], server: &str) -> Vec<Target> {
 pub(crate) fn check_known(alerts: &Alerts, plan: &Plan) -> Result<(), Refusal> {
     match plan::targets(plan)
         .filter_map(Target::remote)
-        .find(|(server, _)| site_name(alerts, server).is_none())
+        .find(|(server, _)| alerts.known_site(server).is_none())
     {
         Some((server, _)) => Err(Refusal::invalid_param(format!("{server} is not in the table of sites"))),
         None => Ok(()),
@@ -200,29 +233,60 @@ async fn ask<T: DeserializeOwned>(
     })
 }
 
-/// Asks all sites for their audiences.
+fn copied_audiences(alerts: &Alerts, server: &str) -> Audiences {
+    let Some((copy, _)) = alerts.settings.copies.of(server) else { return Audiences::default() };
+    let group = |id: &String, name: &String| Group { id: id.clone(), name: name.clone() };
+    let values = |field: fn(&CopiedPerson) -> &String| {
+        Vec::from_iter(BTreeSet::from_iter(
+            copy.people.values().map(field).filter(|value| !value.is_empty()).cloned(),
+        ))
+    };
+
+    Audiences {
+        rotas: copy.rotas.iter().map(|(id, rota)| group(id, &rota.name)).collect(),
+        groups: copy.groups.iter().map(|(id, name)| group(id, name)).collect(),
+        places: copy.places.iter().map(|(id, place)| group(id, &place.name)).collect(),
+        departments: values(|person| &person.department),
+        roles: values(|person| &person.role),
+        sites: values(|person| &person.site),
+    }
+}
+
+/// Asks all sites for their audiences. Those of a site that does not respond are from its copy.
 pub(crate) async fn audiences(alerts: &Alerts) -> Vec<SiteAudiences> {
     let Some(federation) = alerts.federation() else { return Vec::new() };
     let questions = federation.sites().iter().map(|site| async {
         let request = FederationRequest::get(format!("{BASE}/audiences"));
         let (audiences, failure) = match ask(alerts, site.server.as_str(), request, QUESTION_TIMEOUT).await {
             Ok(audiences) => (audiences, None),
-            Err(failure) => (Audiences::default(), Some(failure)),
+            Err(failure) => (copied_audiences(alerts, site.server.as_str()), Some(failure)),
         };
         SiteAudiences { state: SiteState::new(alerts, site.server.as_str(), failure), audiences }
     });
     join_all(questions).await
 }
 
-/// Asks the sites of an audience whom it would reach there.
-pub(crate) async fn add_previews(alerts: &Alerts, audience: &Audience, preview: &mut Preview) {
-    let mut servers: Vec<_> =
-        audience.audience.iter().filter_map(Target::remote).map(|(server, _)| server).collect();
-    servers.sort_unstable();
-    servers.dedup();
-    let questions = servers.iter().map(|server| {
+/// Asks the sites of an audience, and those of its visitors, whom it would reach there.
+pub(crate) async fn add_previews(
+    alerts: &Alerts,
+    audience: &Audience,
+    preview: &mut Preview,
+) -> Result<(), Refusal> {
+    let now = alerts.engine.now_ms();
+    let local = audience.audience.clone();
+    let visitors = alerts.engine.read(move |reader| visitors::resolve(reader, &local, now)).await?;
+
+    let mut parts = BTreeMap::<&str, Vec<Target>>::new();
+    let named = audience.audience.iter().filter_map(Target::remote);
+    for (server, target) in
+        named.chain(visitors.iter().map(|user| (site_of(user), Target::Person(user.clone()))))
+    {
+        parts.entry(server).or_default().push(target);
+    }
+
+    let questions = parts.iter().map(|(server, targets)| {
         let mut part = audience.clone();
-        (part.audience, part.template) = (targets_at(&audience.audience, server), None);
+        (part.audience, part.template) = (targets.clone(), None);
         ask::<Preview>(
             alerts,
             server,
@@ -230,11 +294,18 @@ pub(crate) async fn add_previews(alerts: &Alerts, audience: &Audience, preview: 
             QUESTION_TIMEOUT,
         )
     });
-    for (server, result) in servers.iter().zip(join_all(questions).await) {
-        let mut unknown = targets_at(&audience.audience, server);
+    for ((server, targets), result) in parts.iter().zip(join_all(questions).await) {
+        let mut unknown = targets.clone();
         unknown.retain(|target| result.as_ref().is_ok_and(|part| part.unknown.contains(target)));
 
         let failure = result.map(|part| preview.add(part)).err();
+        if let Some((copy, _)) = alerts.settings.copies.of(server).filter(|_| failure.is_some()) {
+            preview.add_copied(
+                &alerts.settings,
+                copy.resolve(targets, now).iter().filter_map(|user| copy.people.get_key_value(user)),
+            );
+        }
         preview.sites.push(SiteState { unknown, ..SiteState::new(alerts, server, failure) });
     }
+    Ok(())
 }

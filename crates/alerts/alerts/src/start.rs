@@ -41,6 +41,7 @@ use crate::phone_setup;
 use crate::readiness::Readiness;
 use crate::rehearsal;
 use crate::{Alerts, LinkKey, Settings, config};
+use crate::{copies::Copies, sites::follower::follow_sites};
 
 /// The rate limits of the endpoints.
 pub const RATES: [(&str, Rate); 13] = [
@@ -64,6 +65,8 @@ pub const RATES: [(&str, Rate); 13] = [
 /// The paths of [`control_routes`].
 pub(crate) const CONTROL_PATH: &str = "/_alphorn/local/v1/channels";
 pub(crate) const READINESS_PATH: &str = "/_alphorn/local/v1/readiness";
+/// The folder in the data directory with the copies of other sites.
+const COPIES_FOLDER: &str = "site-copies";
 /// The timeout of requests to SMS gateways.
 const SMS_TIMEOUT: Duration = Duration::from_secs(10);
 /// The timeout of requests to Asterisk.
@@ -88,6 +91,10 @@ pub fn start(
         room_version: config.rooms.default_version.as_str().try_into()?,
         link_key: link_key(key)?,
         meetings,
+        copies: Copies::new(
+            config.data_dir.join(COPIES_FOLDER),
+            Zeroizing::new(hex::encode(key.seed.as_slice())),
+        ),
         email: email_route(config)?,
         sms: sms_route(config)?,
         sms_prefixes: config.section::<AlertsConfig>().sms_prefixes.clone(),
@@ -103,6 +110,7 @@ pub fn start(
     observe(node, alerts.clone());
     crate::doctor::add_checks(node, &alerts);
     tokio::spawn(node::after_unmute(crate::run_sender(alerts.clone())));
+    tokio::spawn(node::after_unmute(follow_sites(alerts.clone())));
     Ok(alerts)
 }
 

@@ -86,24 +86,48 @@ pub(crate) fn latest(reader: &Reader<'_>) -> Result<Vec<Alert>, ReadError> {
 }
 
 impl Alerts {
-    /// Sends a test to everybody, and returns its id.
-    pub(crate) async fn send_test(&self, actor: Actor, is_rehearsal: bool) -> Result<String, Refusal> {
+    /// Sends a test to everybody, and returns its id. A rehearsal can also go to a site that counts as cut off.
+    pub(crate) async fn send_test(
+        &self,
+        actor: Actor,
+        is_rehearsal: bool,
+        cut_off: Option<String>,
+    ) -> Result<String, Refusal> {
+        if let Some(site) = cut_off.as_ref().filter(|site| self.settings.copies.of(site).is_none()) {
+            return Err(Refusal::invalid_param(format!(
+                "this site has no copy of {site:.255}: see `alphorn federation status`"
+            )));
+        }
+
         let (now, service) = (self.engine.now_ms(), self.user.to_string());
         let tests = self.read(latest).await?;
         let is_repeated = |test: &Alert| {
             test.sender == service
                 && test.inside.is_some() == is_rehearsal
+                && test.cut_off == cut_off
                 && test.is_open(now)
                 && now.abs_diff(test.raised_at) < if is_rehearsal { REHEARSAL_REPEAT_MS } else { REPEAT_MS }
         };
         match tests.into_iter().find(is_repeated) {
             Some(test) => Ok(test.id),
-            None => self.raise_test(actor, format!("{} {is_rehearsal}", now / 1_000), is_rehearsal).await,
+            None => {
+                self.raise_test(
+                    actor,
+                    format!("{} {is_rehearsal} {cut_off:?}", now / 1_000),
+                    (is_rehearsal, cut_off),
+                )
+                .await
+            }
         }
     }
 
     /// Raises the test with a key, unless it exists.
-    async fn raise_test(&self, actor: Actor, key: String, is_rehearsal: bool) -> Result<String, Refusal> {
+    async fn raise_test(
+        &self,
+        actor: Actor,
+        key: String,
+        (is_rehearsal, cut_off): (bool, Option<String>),
+    ) -> Result<String, Refusal> {
         if is_rehearsal {
             alphorn_egress::learn_addresses(&locations::hosts(&self.settings)).await;
         }
@@ -118,6 +142,10 @@ impl Alerts {
             crate::lockdown::check_drill(reader, now)?;
 
             let mut plan = test_plan(language, is_rehearsal, reader.feature_level()?);
+            plan.steps
+                .iter_mut()
+                .take(1)
+                .for_each(|step| step.audience.extend(cut_off.clone().map(Target::Remote)));
             let substitutes = [officers(reader)?, reader.administrators(1)?].concat();
             plan.duty_officer =
                 actor.user.as_ref().map(ToString::to_string).or(substitutes.into_iter().next());
@@ -125,7 +153,7 @@ impl Alerts {
             if is_rehearsal {
                 let people = Vec::from_iter(resolve(reader, &[Target::Everybody], now)?);
                 let inside = locations::inside_ids(&locations::services(reader, &settings, &people)?);
-                facts.push(Fact::Alert(AlertFact::InternetExcluded { inside }));
+                facts.push(Fact::Alert(AlertFact::InternetExcluded { inside, cut_off: cut_off.clone() }));
                 facts.push(audit(AuditAction::new(actor.clone(), REHEARSAL_ACTION).on_target(&id)));
             }
             facts.push(audit(AuditAction::new(actor.clone(), ACTION).on_target(&id)));
@@ -166,7 +194,7 @@ pub(crate) async fn send_regularly(alerts: &Alerts) {
         let due = alerts.read(first_at).await?.and_then(|first_at| due_at(first_at, alerts.engine.now_ms()));
         if let Some(at) = due {
             let is_rehearsal = alerts.read(are_rehearsals).await?;
-            match alerts.raise_test(Actor::script(), (at / 1_000).to_string(), is_rehearsal).await {
+            match alerts.raise_test(Actor::script(), (at / 1_000).to_string(), (is_rehearsal, None)).await {
                 // The test waits for the end of a silent alert, and a finding would make phones ring.
                 Err(refusal) if refusal.code == ErrorCode::BadState => {
                     tracing::info!(%refusal, "the regular test alert waits");

@@ -70,6 +70,7 @@ pub async fn start(
             .with_new_connection(&cluster::settings(&config.cluster, engine.server_name().as_str())?)
             .await?;
         connected(link.clone());
+        crate::carry_over::start(node, &link, &journal);
         let (journal, sender) = (Arc::clone(&journal), sender.clone());
         let exchange = move || exchange_journals(link.clone(), Arc::clone(&journal), sender.clone());
         tokio::spawn(supervise("journal exchange", exchange));

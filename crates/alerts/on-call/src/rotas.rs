@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use alphorn_alert_tables::{StoredRota, prelude::*};
 use alphorn_alerts::{
     commands::conflict,
-    people::is_active,
+    people::is_colleague,
     principal::Context,
     queries::rotas::RotaQueries as _,
     schedule::{Shift, Zone},
@@ -109,7 +109,7 @@ fn visible_rota(reader: &Reader<'_>, context: &Context, id: &str) -> Result<Stor
 }
 
 fn check_person(reader: &Reader<'_>, user: &str) -> Result<(), ReadError> {
-    if is_active(reader, user)? {
+    if is_colleague(reader, user)? {
         return Ok(());
     }
     Err(Refusal::invalid_param(format!("{user:.255} has no active account")).into())

@@ -9,7 +9,7 @@ pub(super) const GROUPS: [(&str, &[&str]); 6] = [
     ("People and rooms", &["group", "token", "role", "person", "room", "import", "export"]),
     ("Alerts", &["outage", "oncall", "incident", "source", "webhook", "cap", "watch"]),
     ("Records", &["audit", "hold", "class", "archive", "case", "journal", "approvals", "evidence"]),
-    ("Several machines", &["cluster", "drill", "federation"]),
+    ("Several machines", &["cluster", "drill", "site", "edge", "federation"]),
     ("Maintenance", &["config", "plan", "store", "files", "log", "support", "completions", "man"]),
 ];
 

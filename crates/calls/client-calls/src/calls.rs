@@ -171,6 +171,14 @@ impl Calls {
         self.turn_urls.lock().get(&self.node).cloned().unwrap_or_default()
     }
 
+    /// Offers TURN over TLS at a further host and port, such as that of an edge.
+    pub fn offer_tls_address(&self, address: &str) {
+        let mut all = self.turn_urls.lock();
+        let own = all.entry(self.node).or_default();
+        let new = Vec::from_iter(turn_urls(&[], Some(address)).into_iter().filter(|url| !own.contains(url)));
+        own.extend(new);
+    }
+
     /// Sets the URLs of the other nodes' TURN servers, by the number of the node.
     pub fn set_turn_urls_of_nodes(&self, mut urls: BTreeMap<u32, Vec<String>>) {
         urls.insert(self.node, self.turn_urls());

@@ -2,6 +2,7 @@
 //! is known while nothing can be written.
 
 mod clocks;
+mod promotions;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -139,6 +140,9 @@ struct NodeAnnouncement {
     /// Whether its database is known to be damaged.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_damaged: bool,
+    /// Where it listens for the other sites of the organisation.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    site_addresses: Vec<String>,
     /// A fenced node has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     claim: Option<NumberClaim>,
@@ -164,13 +168,14 @@ impl NodeAnnouncement {
             heard_ms_ago: u64::try_from(age.as_millis()).unwrap_or(u64::MAX),
             site: self.site.clone(),
             epoch: self.epoch,
+            site_addresses: self.site_addresses.clone(),
             standby: self.lag.map(|lag| StandbyStatus { lag, heard_s_ago: self.heard_s }),
         }
     }
 }
 
 /// The status of a node, as this node knows it.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct NodeStatus {
     /// The number of the node.
     pub node: u32,
@@ -192,6 +197,9 @@ pub struct NodeStatus {
     pub epoch: u32,
     /// The status of the node's site, if it is a standby.
     pub standby: Option<StandbyStatus>,
+    /// Where it listens for the other sites of the organisation. Lists of nodes leave it out.
+    #[serde(skip)]
+    pub site_addresses: Vec<String>,
 }
 
 /// The status of a standby site.
@@ -231,6 +239,7 @@ pub struct Members {
     /// The restart that this node waits for, and its quiet time.
     upgrade: Arc<Mutex<(Option<PendingRestart>, u64)>>,
     log_capacity: Arc<Mutex<Option<u64>>>,
+    site_addresses: Arc<Mutex<Vec<String>>>,
     leaving: watch::Receiver<bool>,
 }
 
@@ -259,6 +268,7 @@ impl Members {
             other_calls: Arc::new(watch::channel(Vec::new()).0),
             upgrade: Arc::default(),
             log_capacity: Arc::default(),
+            site_addresses: Arc::default(),
             leaving,
         }
     }
@@ -296,13 +306,23 @@ impl Members {
         self.peers.lock().values().filter_map(|peer| peer.announcement.log_capacity).chain(own).min()
     }
 
-    /// Returns true if no node of this site with a lower number is up. It does the chores for which a standby site has no lease.
-    pub fn is_first_at_site(&self) -> bool {
+    /// Announces where this node listens for the other sites of the organisation.
+    pub fn announce_site_addresses(&self, addresses: Vec<String>) {
+        *self.site_addresses.lock() = addresses;
+    }
+
+    /// Returns how many nodes of this site with a lower number are up.
+    pub fn rank_at_site(&self) -> u32 {
         let is_before = |other: &NodeRelease| {
             other.is_current && other.site == self.cluster.site() && other.node < self.cluster.node()
         };
 
-        !self.releases().iter().any(is_before)
+        self.releases().iter().map(|other| u32::from(is_before(other))).sum()
+    }
+
+    /// Returns true if no node of this site with a lower number is up. It does the chores for which a standby site has no lease.
+    pub fn is_first_at_site(&self) -> bool {
+        self.rank_at_site() == 0
     }
 
     /// Returns true if a node is up that could give this one a snapshot.
@@ -401,6 +421,7 @@ impl Members {
             restart,
             quiet_ms,
             log_capacity: *self.log_capacity.lock(),
+            site_addresses: self.site_addresses.lock().clone(),
             is_damaged: self.engine.store().damage().is_some(),
             ready: *self.cluster.state().borrow() == State::Live && !*self.leaving.borrow(),
             now_ms: cluster_time::machine_ms(),
@@ -464,34 +485,6 @@ impl Members {
         if skew_ms > CLOCK_SKEW_MS_MAX && is_new {
             tracing::warn!(node = announcement.node, skew_ms, "clock skew between nodes");
         }
-    }
-
-    /// Checks the announcements that arrived while this node was starting.
-    fn check_promotions(&self) {
-        let peers = self.peers.lock();
-        peers
-            .values()
-            .filter(|peer| peer.is_awake())
-            .for_each(|peer| self.check_promotion(&peer.announcement));
-    }
-
-    /// If another site was promoted and continues the log, this site must not write any more.
-    fn check_promotion(&self, announcement: &NodeAnnouncement) {
-        // Before a node has reached the log, it writes nothing, and does not know whether its site is a standby.
-        let is_undecided = matches!(*self.cluster.state().borrow(), State::Starting | State::Fenced(_));
-        let is_active_site = announcement.site != self.cluster.site() && announcement.lag.is_none();
-        if is_undecided || !is_active_site || announcement.epoch <= self.engine.epochs().current() {
-            return;
-        }
-        let site = if announcement.site.is_empty() { "the first site" } else { announcement.site.as_str() };
-        if self.cluster.standby().is_some() {
-            tracing::warn!(site, "another site was promoted: this site may be mirroring a sealed log");
-            return;
-        }
-        self.cluster.fence(&format!(
-            "{site} was promoted, so anything written here would be lost. At that site, `alphorn cluster lost` lists the \
-             records that were not replicated. This site can become its standby (docs/operate/switch-sites.md)"
-        ));
     }
 
     /// Updates the addresses of the nodes for everybody who watches them.

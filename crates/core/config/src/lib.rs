@@ -116,6 +116,14 @@ impl Config {
         self.sections.get().unwrap_or_else(|| Box::leak(Box::default()))
     }
 
+    /// Returns a copy with other settings of a feature.
+    #[must_use]
+    pub fn with_section<S: Section>(&self, section: S) -> Self {
+        let mut copy = self.clone();
+        copy.sections.set(section);
+        copy
+    }
+
     /// Returns all settings, with those of the features.
     #[must_use]
     pub fn to_json(&self) -> serde_json::Value {

@@ -70,6 +70,10 @@ impl Sections {
         section.downcast_ref()
     }
 
+    pub(super) fn set<S: Section>(&mut self, section: S) {
+        self.0.insert(S::NAME, Arc::new(section));
+    }
+
     pub(super) fn to_json(&self) -> impl Iterator<Item = (String, serde_json::Value)> {
         self.0.iter().map(|(name, section)| ((*name).to_owned(), section.to_json()))
     }

@@ -13,6 +13,12 @@ const FIRST: u32 = 1;
 pub struct Epochs(RwLock<Vec<Epoch>>);
 
 impl Epochs {
+    /// All epochs except the first, in order.
+    #[must_use]
+    pub fn all(&self) -> Vec<Epoch> {
+        self.0.read().clone()
+    }
+
     /// Sets the epochs that the store has when it is opened.
     pub fn set(&self, epochs: Vec<Epoch>) {
         *self.0.write() = epochs;

@@ -50,7 +50,7 @@ pub use health::{Standby, State};
 pub use keys::Keys;
 pub use peers::silence;
 pub use servers::{MetaGroup, MetaPeer, Servers, peer_id};
-pub use sites::{LostRecord, LostRecords, Promotion, media_config};
+pub use sites::{LostRecord, LostRecords, Promotion, losses::Losses, media_config};
 pub use subjects::Names;
 pub use trim::TrimOutcome;
 

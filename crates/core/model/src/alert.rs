@@ -135,9 +135,28 @@ impl Target {
             (Some("site"), Some(name)) => Self::Site(name),
             (Some("person"), Some(id)) => Self::Person(id),
             (Some("on_call"), Some(id)) => Self::OnCall(id),
+            (Some("place"), Some(id)) => Self::Place(id),
             _ => return None,
         };
         Some((server, target))
+    }
+
+    /// Returns an audience of a site as other sites name it. They cannot name its rooms.
+    #[must_use]
+    pub fn at_site(&self, server: &str) -> Option<Self> {
+        let (kind, id) = match self {
+            Self::Everybody => return Some(Self::Remote(server.to_owned())),
+            Self::Remote(_) => return Some(self.clone()),
+            Self::Room(_) => return None,
+            Self::Group(id) => ("group", id),
+            Self::Department(name) => ("department", name),
+            Self::Role(name) => ("role", name),
+            Self::Site(name) => ("site", name),
+            Self::Person(id) => ("person", id),
+            Self::OnCall(id) => ("on_call", id),
+            Self::Place(id) => ("place", id),
+        };
+        Some(Self::Remote(format!("{server}/{kind}/{id}")))
     }
 }
 
@@ -315,6 +334,9 @@ pub struct Roles {
     pub sender: Option<Severity>,
     /// If not empty, the person can send only these templates, unchanged.
     pub templates: Vec<String>,
+    /// The server names of the only sites that the sender can alert. If it is empty, all are allowed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub sites: Vec<String>,
     /// Sees all boards, answers for others, escalates, ends and withdraws.
     pub officer: bool,
     /// Edits templates and rotas.

@@ -83,3 +83,34 @@ pub struct SiteReport {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unknown: Vec<Target>,
 }
+
+/// People of another site whom this one alerts by its own channels.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct StandIn {
+    /// The id of the alert.
+    pub alert: String,
+    /// The server name of the site.
+    pub site: String,
+    /// The steps that this site has now taken for it, counted like [`Progress::steps`]. A large audience has several facts, of which
+    /// only the last one counts them.
+    pub steps: usize,
+    /// When the site last confirmed the copy from which the people are taken; `None` if there is no copy.
+    pub copied_at: Option<TimestampMs>,
+    /// The channels to use.
+    pub channels: Vec<Channel>,
+    /// The people.
+    pub people: Vec<CopiedRecipient>,
+}
+
+/// A person of another site, as the copy has them.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct CopiedRecipient {
+    /// The user id.
+    pub user: String,
+    /// The display name.
+    pub name: String,
+    /// The site and the department.
+    pub department: String,
+    /// The work phone.
+    pub phone: Option<String>,
+}

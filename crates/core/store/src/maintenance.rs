@@ -82,6 +82,11 @@ pub fn own_keys_at(path: &Path) -> Result<Vec<alphorn_model::fact::OwnKey>> {
     Reader::new(&open_reader(path)?, None).own_keys()
 }
 
+/// Returns the settings that administrators have changed, also while the server runs.
+pub fn settings_at(path: &Path) -> Result<serde_json::Map<String, serde_json::Value>> {
+    Reader::new(&open_reader(path)?, None).settings()
+}
+
 /// The log as it was when this was opened. Parts that are read at different stages of a compaction would not fit together.
 pub struct LogSnapshot {
     connection: Connection,

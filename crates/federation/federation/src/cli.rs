@@ -1,13 +1,11 @@
 //! `alphorn federation`: certificates for mutual TLS, the table of sites, and checks of the links.
 
 use std::fmt::Write as _;
-use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use alphorn_config::Config;
 use alphorn_domain::Signer;
 use alphorn_engine::SigningKeys;
-use alphorn_host::addresses::outward_addresses;
 use alphorn_host::backend::DATABASE;
 use alphorn_host::control::{client, execute};
 use alphorn_host::data_dir::{make_private_folder, write_file};
@@ -27,8 +25,9 @@ use time::{Duration, OffsetDateTime};
 use zeroize::Zeroizing;
 
 use crate::check_site;
-use crate::config::{FederationConfig, host_and_port};
+use crate::config::{FederationConfig, addresses_of, host_and_port};
 use crate::control::ControlRequest;
+use crate::organisation::Organisation;
 use crate::start::Federation;
 
 const AUTHORITY_DAYS: u16 = 30 * 365;
@@ -195,24 +194,11 @@ pub fn resume_writing(config: &Config, output: Output) -> anyhow::Result<()> {
 
 /// Returns the addresses at which sites probably reach this machine.
 fn own_addresses(config: &Config) -> Vec<String> {
-    let listeners: Vec<String> = match config.section::<FederationConfig>().site_cert_file {
-        Some(_) => crate::config::site_listeners(config),
-        None => config
-            .listeners
-            .iter()
-            .filter(|listener| listener.tls)
-            .map(|listener| listener.address.clone())
-            .collect(),
-    };
-    let mut addresses = Vec::new();
-    for listener in listeners.into_iter().filter_map(|address| address.parse::<SocketAddr>().ok()) {
-        let mut all = vec![listener.ip()];
-        if listener.ip().is_unspecified() {
-            all = outward_addresses().into_iter().filter(|ip| ip.is_ipv4() || listener.is_ipv6()).collect();
-        }
-        addresses.extend(all.into_iter().map(|ip| SocketAddr::new(ip, listener.port()).to_string()));
+    if config.section::<FederationConfig>().site_cert_file.is_some() {
+        return crate::config::own_addresses(config);
     }
-    addresses
+    let listeners = config.listeners.iter().filter(|listener| listener.tls);
+    addresses_of(&Vec::from_iter(listeners.map(|listener| listener.address.clone())))
 }
 
 /// `alphorn federation entry`
@@ -245,14 +231,17 @@ pub fn print_entry(config: &Config, output: Output, addresses: &[String]) -> any
 
 /// `alphorn federation check`
 pub fn check_sites(config: &Config, output: Output, only: Option<&str>) -> anyhow::Result<()> {
+    let organisation = Organisation::read_at(config);
+    let config = &organisation.configure(config);
     anyhow::ensure!(
         config.section::<FederationConfig>().enabled,
-        "federation is disabled; set `federation.enabled = true`"
+        "federation is disabled; invite a site with `alphorn site invite`, or set `federation.enabled = true`"
     );
     let keys = signing_keys(config)?;
     let signer = keys.current(|| SystemClock.now_ms());
     let own = signer.server_name();
-    let client = Federation::prepare(config, own)?.client(config, own)?;
+    let key = identity::existing_signing_key(&config.data_dir)?.context("the signing key is missing")?;
+    let client = Federation::prepare(config, own, &key, organisation)?.client(config, own)?;
     let names = config.section::<FederationConfig>().sites.keys().filter(|name| *name != own.as_str());
     let names = names.filter(|name| only.is_none_or(|only| only == *name));
     let servers: Vec<_> = names.filter_map(|name| ServerName::parse(name).ok()).collect();
@@ -310,6 +299,8 @@ pub fn print_sites(config: &Config, output: Output) -> anyhow::Result<()> {
 fn site_row(site: &Value) -> [String; 5] {
     let state = if site["unreachable_since"].is_u64() {
         format!("cut off since {}", show::timestamp(site, "unreachable_since"))
+    } else if site["reaches_this_site"] == false {
+        "reachable, but does not reach this site".to_owned()
     } else if site["last_response_at"].is_u64() {
         "reachable".to_owned()
     } else {

@@ -32,7 +32,9 @@ use crate::{
     connection::{Connection, Connector, Route, SLOW_LINK_FACTOR, describe},
     discovery::discover,
     health::{Health, clock_skew_ms},
+    pinning::{PinnedKey, host_of},
     settings::{Settings, SiteSettings, bare_host},
+    site_memory::Memory,
     tls::{SiteTls, TlsError},
 };
 
@@ -45,6 +47,7 @@ const REQUESTS_MAX: usize = 64;
 /// How many of them clients and strangers can cause. The others are left for transactions and probes.
 const CALLER_REQUESTS_MAX: usize = 48;
 
+const AVOIDED_MAX: usize = 32;
 const IDLE_CONNECTIONS_MAX: usize = 4;
 const IDLE_TIMEOUT: Duration = Duration::from_secs(90);
 
@@ -68,8 +71,8 @@ pub(crate) struct Peer {
     route: tokio::sync::Mutex<Option<(Route, Instant, Instant)>>,
     /// Connections that can take a request, with the time of their last use.
     connections: Mutex<Vec<(Connection, Instant)>>,
-    /// The address that failed last.
-    avoided: Mutex<Option<SocketAddr>>,
+    /// The addresses that have failed, the latest one last.
+    avoided: Mutex<Vec<SocketAddr>>,
     requests: Semaphore,
     caller_requests: Semaphore,
     accepts_gzip: AtomicBool,
@@ -107,8 +110,20 @@ impl Peer {
 
     /// Lets the next request open a new connection, if possible to another address.
     fn avoid(&self, address: SocketAddr) {
-        *self.avoided.lock() = Some(address);
+        let mut avoided = self.avoided.lock();
+        avoided.retain(|known| *known != address);
+        avoided.push(address);
+        if avoided.len() > AVOIDED_MAX {
+            avoided.remove(0);
+        }
         self.connections.lock().retain(|(connection, _)| connection.address != address);
+    }
+
+    /// Forgets connections and failures, because the site has moved to other machines.
+    pub(crate) fn start_afresh(&self) {
+        self.avoided.lock().clear();
+        self.connections.lock().clear();
+        self.failure.notify_waiters();
     }
 }
 
@@ -122,6 +137,9 @@ pub struct Client {
     /// For sites without and with mutual TLS.
     partners: Connector,
     mutual: Option<Connector>,
+    /// For sites that have joined with a token.
+    pinned: Connector,
+    pub(crate) memory: Memory,
     sites: HashMap<OwnedServerName, Arc<Peer>>,
     others: Mutex<LruCache<OwnedServerName, Arc<Peer>>>,
     pub(crate) sent: AtomicU64,
@@ -133,9 +151,10 @@ impl Client {
     ///
     /// # Errors
     /// If the TLS library rejects the settings.
-    pub fn new(
+    pub(crate) fn new(
         settings: Settings,
-        site_tls: Option<Arc<SiteTls>>,
+        (site_tls, key): (Option<Arc<SiteTls>>, &PinnedKey),
+        memory: Memory,
         public_tls: &ClientConfig,
         destinations: Destinations,
         clock: Arc<dyn Clock>,
@@ -145,6 +164,8 @@ impl Client {
             public: Connector::new(public_tls.clone(), destinations),
             partners: Connector::new(public_tls.clone(), Destinations::All),
             mutual: mutual.map(|tls| Connector::new(tls, Destinations::All)),
+            pinned: Connector::new(key.client_config()?, Destinations::All),
+            memory,
             sites: settings.sites.iter().map(|entry| (entry.site.server.clone(), Peer::new())).collect(),
             others: Mutex::new(LruCache::unbounded()),
             settings,
@@ -295,7 +316,7 @@ impl Client {
     ) -> Result<Response<Incoming>, String> {
         let site = self.settings.site(destination);
         let (connector, route) = match site {
-            Some(entry) => (self.connector_of(entry)?, route_of(entry)),
+            Some(entry) => (self.connector_of(entry)?, self.route_of(entry)),
             None => (&self.public, self.discovered_route(peer, destination).await),
         };
         *request.uri_mut() =
@@ -312,9 +333,9 @@ impl Client {
                 outcome => return outcome.map_err(describe),
             }
         }
-        let avoided = *peer.avoided.lock();
+        let avoided = peer.avoided.lock().clone();
         let connection =
-            connector.connect(&route, avoided, site.is_some_and(|entry| entry.site.is_slow)).await?;
+            connector.connect(&route, &avoided, site.is_some_and(|entry| entry.site.is_slow)).await?;
         *address = Some(connection.address);
         if let Some(shared) = connection.share() {
             *peer.connections.lock() = vec![(shared, Instant::now())];
@@ -323,8 +344,23 @@ impl Client {
     }
 
     pub(crate) fn connector_of(&self, entry: &SiteSettings) -> Result<&Connector, String> {
+        if entry.fingerprint.is_some() {
+            return Ok(&self.pinned);
+        }
         let connector = if entry.has_mutual_tls { self.mutual.as_ref() } else { Some(&self.partners) };
         connector.ok_or_else(|| "this server has no certificate for mutual TLS".to_owned())
+    }
+
+    pub(crate) fn route_of(&self, entry: &SiteSettings) -> Route {
+        let server = &entry.site.server;
+        Route {
+            targets: self.memory.addresses(entry),
+            certificate_name: entry
+                .fingerprint
+                .as_deref()
+                .map_or_else(|| bare_host(server).to_owned(), host_of),
+            authority: server.to_string(),
+        }
     }
 
     /// Returns the cached route to a server. One request at a time discovers a new one.
@@ -343,14 +379,6 @@ impl Client {
             peer.connections.lock().clear();
         }
         route
-    }
-}
-
-pub(crate) fn route_of(entry: &SiteSettings) -> Route {
-    Route {
-        targets: entry.addresses.clone(),
-        certificate_name: bare_host(&entry.site.server).to_owned(),
-        authority: entry.site.server.to_string(),
     }
 }
 

@@ -1,11 +1,12 @@
 //! The section `[federation]`.
 
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 
 use alphorn_config::urls::origin;
 use alphorn_config::{Check, Config, NODE_FILE, Section};
+use alphorn_host::addresses::{local_addresses, outward_addresses};
 use alphorn_model::ServerName;
 use anyhow::Context as _;
 use schemars::JsonSchema;
@@ -13,9 +14,13 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Mode, normalise_key};
 
+/// Most addresses, keys, labels or URLs of a site.
+pub(crate) const ENTRIES_MAX: usize = 16;
+
 /// The port on which sites with mutual TLS connect, unless another one is configured.
 const SITE_PORT: u16 = 8449;
-/// The same in a cluster whose machines use [`SITE_PORT`] among themselves.
+/// The same in a cluster, whose machines use [`SITE_PORT`] among themselves. Sites that join with a token always use it, so that
+/// their address stays when they become a cluster.
 const CLUSTER_SITE_PORT: u16 = 8450;
 const ENTRY: &str = "`alphorn federation entry` on that site prints its entry";
 
@@ -58,9 +63,9 @@ pub struct FederationConfig {
     pub(crate) site_cert_file: Option<PathBuf>,
     /// The private key of `site_cert_file`.
     pub(crate) site_key_file: Option<PathBuf>,
-    /// The addresses on which the server listens for sites with mutual TLS, if `site_cert_file` is set. A cluster from
-    /// `alphorn cluster create` needs port 8449 itself, so its default is `0.0.0.0:8450`.
-    site_listeners: Vec<String>,
+    /// The addresses on which the server listens for other sites, after `alphorn site invite` or `join`, or if
+    /// `site_cert_file` is set. The default is `0.0.0.0:8450`, except on a single server with `site_cert_file`.
+    pub(crate) site_listeners: Vec<String>,
     /// Seconds between the requests that show whether a site is reachable.
     pub(crate) probe_seconds: u64,
     /// The table of sites, with one entry for each server name. `alphorn federation entry` prints that of this server.
@@ -69,11 +74,33 @@ pub struct FederationConfig {
 
 /// Returns the addresses on which the server listens for sites with mutual TLS.
 pub fn site_listeners(config: &Config) -> Vec<String> {
-    let configured = &config.section::<FederationConfig>().site_listeners;
-    if *configured == FederationConfig::default().site_listeners && config.data_dir.join(NODE_FILE).exists() {
+    let section = config.section::<FederationConfig>();
+    let may_be_cluster = section.site_cert_file.is_none() || config.data_dir.join(NODE_FILE).exists();
+    if section.site_listeners == FederationConfig::default().site_listeners && may_be_cluster {
         return vec![format!("0.0.0.0:{CLUSTER_SITE_PORT}")];
     }
-    configured.clone()
+    section.site_listeners.clone()
+}
+
+/// Returns the addresses at which other sites probably reach this machine's listeners for them.
+pub(crate) fn own_addresses(config: &Config) -> Vec<String> {
+    addresses_of(&site_listeners(config))
+}
+
+/// Returns the addresses at which others probably reach listeners of this machine.
+pub(crate) fn addresses_of(listeners: &[String]) -> Vec<String> {
+    let mut addresses = Vec::new();
+    for listener in listeners.iter().filter_map(|address| address.parse::<SocketAddr>().ok()) {
+        let mut all = vec![listener.ip()];
+        if listener.ip().is_unspecified() {
+            let is_served = |ip: &IpAddr| ip.is_ipv4() || listener.is_ipv6();
+            all = outward_addresses().into_iter().filter(is_served).collect();
+            // Closed networks often have no route to elsewhere.
+            all.extend(local_addresses().into_iter().find(is_served).filter(|_| all.is_empty()));
+        }
+        addresses.extend(all.into_iter().map(|ip| SocketAddr::new(ip, listener.port()).to_string()));
+    }
+    addresses
 }
 
 impl Default for FederationConfig {
@@ -116,8 +143,8 @@ pub struct Site {
     pub name: Option<String>,
     /// Its residency labels.
     pub(crate) labels: Vec<String>,
-    /// The site can alert the people of this one, and sees their names, phone numbers and answers: see
-    /// docs/alerts/alert-another-site.md.
+    /// The site belongs to the organisation. It can alert the people of this one, sees their answers, and keeps a copy of
+    /// their addresses, rotas and templates: see docs/reference/organisation.md.
     pub(crate) accept_alerts: bool,
     /// `slow` for a link that carries only a few kilobits a second. Set it on both sides.
     pub(crate) link: Link,
@@ -126,6 +153,9 @@ pub struct Site {
     /// Where browsers reach it: its `public_base_url`, and then the URLs of its nodes. The web client receives the site's
     /// participants of calls only from these addresses.
     pub urls: Vec<String>,
+    /// Set for a site that has joined with a token.
+    #[serde(skip)]
+    pub(crate) fingerprint: Option<String>,
 }
 
 impl Default for Site {
@@ -139,6 +169,7 @@ impl Default for Site {
             link: Link::Normal,
             mutual_tls: true,
             urls: Vec::new(),
+            fingerprint: None,
         }
     }
 }
@@ -168,7 +199,7 @@ pub(crate) enum Link {
 }
 
 /// Splits an address into its host, without brackets, and its port.
-pub(crate) fn host_and_port(address: &str) -> Option<(String, u16)> {
+pub fn host_and_port(address: &str) -> Option<(String, u16)> {
     let name = ServerName::parse(address).ok()?;
     Some((name.host().trim_matches(['[', ']']).to_owned(), name.port()?))
 }
@@ -317,6 +348,12 @@ mod tests {
         let config = alphorn_config::load(&Schema::new(SECTIONS), &Environment::default(), None, &flags)
             .unwrap()
             .config;
+        assert_eq!(site_listeners(&config), ["0.0.0.0:8450"]);
+
+        let config = config.with_section(FederationConfig {
+            site_cert_file: Some("site.pem".into()),
+            ..FederationConfig::default()
+        });
         assert_eq!(site_listeners(&config), ["0.0.0.0:8449"]);
         std::fs::create_dir_all(folder.path().join(NODE_FILE)).unwrap();
         assert_eq!(site_listeners(&config), ["0.0.0.0:8450"]);

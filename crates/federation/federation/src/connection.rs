@@ -71,11 +71,11 @@ impl Connector {
         Self { tls: Arc::new(tls).into(), destinations, resolver: Resolver::default() }
     }
 
-    /// Connects to the first address of a route that completes a handshake. `avoided` is tried last.
+    /// Connects to the first address of a route that completes a handshake. `avoided` are tried last, in their order.
     pub(crate) async fn connect(
         &self,
         route: &Route,
-        avoided: Option<SocketAddr>,
+        avoided: &[SocketAddr],
         is_slow: bool,
     ) -> Result<Connection, String> {
         alphorn_egress::check_unmuted().map_err(|error| error.to_string())?;
@@ -83,7 +83,7 @@ impl Connector {
         let connect = async {
             let mut errors = Vec::new();
             let mut addresses = self.resolve(route, &mut errors).await;
-            addresses.sort_by_key(|endpoint| Some(endpoint.address) == avoided);
+            addresses.sort_by_key(|endpoint| avoided.iter().position(|address| *address == endpoint.address));
             let (mut addresses, mut attempts) = (addresses.into_iter(), FuturesUnordered::new());
             loop {
                 attempts.extend(addresses.next().map(|endpoint| self.handshake(endpoint, route)));

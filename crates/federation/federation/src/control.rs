@@ -9,6 +9,8 @@ use futures_util::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use crate::organisation::joining::{Description, Token};
+
 /// A request to the server.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(tag = "operation", rename_all = "snake_case", deny_unknown_fields)]
@@ -22,6 +24,23 @@ pub enum ControlRequest {
     ResumeWriting,
     /// Returns the state of the other sites.
     FederationStatus,
+    /// Creates a token for another site.
+    SiteInvite {
+        /// This site.
+        description: Description,
+    },
+    /// Joins the organisation of another site.
+    SiteJoin {
+        /// The token of that site.
+        token: Token,
+        /// This site.
+        description: Description,
+    },
+    /// Removes a site that has joined.
+    SiteRemove {
+        /// Its server name.
+        server: String,
+    },
     /// Resolves the state of a shared room again.
     RoomRepair {
         /// The room id.
@@ -46,6 +65,9 @@ impl Operation for ControlRequest {
                     .await
                     .map(|resumed| json!({ "resumed": resumed })),
                 Self::FederationStatus => Err(Refusal::forbidden("start the server to see the sites")),
+                Self::SiteInvite { .. } | Self::SiteJoin { .. } | Self::SiteRemove { .. } => {
+                    Err(Refusal::forbidden("start the server to change its sites"))
+                }
                 Self::RoomRepair { .. } => Err(Refusal::forbidden("start the server to repair a room")),
             }
         }

@@ -73,7 +73,7 @@ async fn well_known(connector: &Connector, server: &ServerName) -> Option<(Owned
     for _ in 0..=REDIRECTS_MAX {
         let uri = url.parse::<Uri>().ok().filter(|uri| uri.scheme_str() == Some("https"))?;
         let route = direct_route(&ServerName::parse(uri.authority()?.as_str()).ok()?, 443);
-        let mut connection = connector.connect(&route, None, false).await.ok()?;
+        let mut connection = connector.connect(&route, &[], false).await.ok()?;
         let response = connection.send(Request::get(uri).body(Bytes::new()).ok()?).await.ok()?;
         let (head, body) = response.into_parts();
         if head.status == 200 {

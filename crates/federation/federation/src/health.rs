@@ -25,6 +25,10 @@ pub(crate) struct Health {
     pub(crate) problem_since: Option<TimestampMs>,
     /// How far the server's clock is ahead.
     pub(crate) clock_skew_ms: Option<i64>,
+    /// Whether the site has said that its own requests get through.
+    pub(crate) reaches_us: Option<bool>,
+    /// Why its standby site is not reached.
+    pub(crate) standby_problem: Option<String>,
 }
 
 impl Health {

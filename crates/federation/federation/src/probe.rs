@@ -9,7 +9,7 @@ use alphorn_model::{RawJson, ServerName};
 use serde::Serialize;
 
 use crate::{
-    client::{Client, route_of},
+    client::Client,
     connection::Route,
     health::{CLOCK_ERROR_MS, CLOCK_WARNING_MS, Health},
     keys::{
@@ -106,7 +106,7 @@ pub(crate) async fn watch_site(client: &Client, engine: &Engine, keys: &KeyRing,
             let contact = async {
                 match previous.unreachable_since {
                     Some(_) => contact.await,
-                    None => std::future::pending().await,
+                    None => peer.failure.notified().await,
                 }
             };
             drop(tokio::time::timeout(interval.min(RETRY_INTERVAL), contact).await);
@@ -165,12 +165,25 @@ pub async fn check_site(client: &Client, signer: &Signer, server: &ServerName) -
         add("certificate", outcome.map(|()| "the certificate of this site is valid".to_owned()));
     }
     let mut is_connected = false;
-    for target in &entry.addresses {
-        let route = Route { targets: vec![target.clone()], ..route_of(entry) };
+    let mut outcomes = Vec::new();
+    for target in client.route_of(entry).targets {
+        let is_configured = entry.fingerprint.is_none() && entry.addresses.contains(&target);
+        let route = Route { targets: vec![target], ..client.route_of(entry) };
         let outcome =
-            async { client.connector_of(entry)?.connect(&route, None, entry.site.is_slow).await }.await;
-        is_connected |=
-            add("connection", outcome.map(|open| format!("{} has a valid certificate", open.address)));
+            async { client.connector_of(entry)?.connect(&route, &[], entry.site.is_slow).await }.await;
+        is_connected |= outcome.is_ok();
+        outcomes
+            .push((outcome.map(|open| format!("{} has a valid certificate", open.address)), is_configured));
+    }
+    for (outcome, is_configured) in outcomes {
+        // A site states all its addresses, although firewalls may be meant to block some.
+        let is_spare = is_connected && !is_configured;
+        add(
+            "connection",
+            outcome.or_else(|why| {
+                if is_spare { Ok(format!("another address serves, because {why}")) } else { Err(why) }
+            }),
+        );
     }
     if is_connected {
         let keys = check_keys(client, signer, entry).await;

@@ -31,6 +31,8 @@ pub struct SiteSettings {
     pub keys: BTreeMap<String, String>,
     /// Whether both sides present certificates of the sites' authority.
     pub has_mutual_tls: bool,
+    /// The fingerprint of its key for TLS, if it has joined with a token.
+    pub fingerprint: Option<String>,
     /// The origins at which browsers reach it.
     pub urls: Vec<String>,
 }

@@ -1,32 +1,44 @@
 //! Starts federation: the transport, the rooms that servers share, and the transactions to other servers.
 
+use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use crate::rooms::{Options, SharedRooms};
 use crate::sender::{Sender, send_transactions};
 use alphorn_client_keys::RemoteDeviceLists;
+use alphorn_cluster::Members;
 use alphorn_config::Config;
 use alphorn_egress::Egress;
 use alphorn_engine::Engine;
 use alphorn_engine::budget::Rate;
 use alphorn_host::control::Operation as _;
+use alphorn_host::identity::SigningKey;
 use alphorn_host::node;
 use alphorn_host::node::Node;
 use alphorn_http::App;
 use alphorn_http::federation::{EduReceiver, Site};
 use alphorn_model::fact::Actor;
 use alphorn_model::{OwnedRoomId, OwnedServerName, Refusal, ServerName, SystemClock};
-use alphorn_worker::supervise;
+use alphorn_worker::{NextRound, Worker, supervise};
 use anyhow::Context as _;
 use axum::Router;
 use futures_util::future::BoxFuture;
+use parking_lot::RwLock;
+use rustls_pki_types::CertificateDer;
 use serde_json::{Value, json};
+use tokio::sync::Notify;
 use tokio_rustls::TlsAcceptor;
+use zeroize::Zeroizing;
 
-use crate::config::{FederationConfig, Link, host_and_port, trusted_authorities};
+use crate::config::{FederationConfig, Link, host_and_port, own_addresses, trusted_authorities};
 use crate::control::ControlRequest;
 use crate::metrics::register_sender;
+use crate::organisation::{self, Organisation, joining::OwnSite};
+use crate::pinning::{PinnedKey, fingerprint};
+use crate::site_memory::Memory;
+use crate::tls::names_server;
+use crate::witness::Witness;
 use crate::{
     Backlog, Client, Difference, Operations, Settings, SiteSettings, SiteTls, Transport, normalise_key,
 };
@@ -41,16 +53,35 @@ pub const RATES: [(&str, Rate); 3] = [
 const SENDER: &str = "federation-sender";
 const DEVICE_LISTS: &str = "remote-device-lists";
 
+/// The request that has changed the sites gets its response first.
+const RESTART_DELAY: Duration = Duration::from_secs(1);
+/// How long a node of a cluster has for its restart before the next one begins.
+const RESTART_TURN: Duration = Duration::from_secs(20);
+
 /// What listeners and the control socket need from federation.
 pub struct Federation {
     site_tls: Option<Arc<SiteTls>>,
+    /// The key by which sites that have joined with a token, and edges, recognise this one.
+    pub key: PinnedKey,
+    /// Notified when the server has to restart, because a site has joined or was removed.
+    pub restart: Notify,
+    seed: Zeroizing<Vec<u8>>,
+    /// As it was when the server started.
+    organisation: Organisation,
+    /// The fingerprints that the listener for sites admits.
+    admitted: Arc<RwLock<BTreeSet<String>>>,
     transport: OnceLock<Arc<Transport>>,
     operations: OnceLock<Arc<dyn Operations>>,
 }
 
 impl Federation {
-    /// Checks the server's name and reads the certificates, before anything starts.
-    pub fn prepare(config: &Config, name: &ServerName) -> anyhow::Result<Self> {
+    /// Checks the server's name and reads the certificates, before anything starts. `config` includes the organisation.
+    pub fn prepare(
+        config: &Config,
+        name: &ServerName,
+        key: &SigningKey,
+        organisation: Organisation,
+    ) -> anyhow::Result<Self> {
         let (section, mut site_tls) = (config.section::<FederationConfig>(), None);
         if section.enabled {
             anyhow::ensure!(
@@ -64,13 +95,70 @@ impl Federation {
                 site_tls = Some(SiteTls::load(name, ca, cert, key)?);
             }
         }
-        Ok(Self { site_tls, transport: OnceLock::new(), operations: OnceLock::new() })
+        Ok(Self {
+            site_tls,
+            key: PinnedKey::derive(key.seed.as_slice())?,
+            restart: Notify::new(),
+            seed: Zeroizing::new(key.seed.to_vec()),
+            admitted: Arc::new(RwLock::new(admitted(&organisation))),
+            organisation,
+            transport: OnceLock::new(),
+            operations: OnceLock::new(),
+        })
+    }
+
+    fn has_listeners(&self) -> bool {
+        self.site_tls.is_some() || self.organisation.current().next().is_some()
     }
 
     /// Returns the TLS of the listeners for sites, if there are any.
-    pub fn acceptor(&self) -> anyhow::Result<Option<TlsAcceptor>> {
-        let config = self.site_tls.as_ref().map(SiteTls::server_config).transpose()?;
-        Ok(config.map(|config| Arc::new(config).into()))
+    pub fn acceptor(&self, config: &Config) -> anyhow::Result<Option<TlsAcceptor>> {
+        if !self.has_listeners() {
+            return Ok(None);
+        }
+
+        // A certificate that no authority has issued must not claim the name of a site that needs one.
+        let configured = config
+            .section::<FederationConfig>()
+            .sites
+            .iter()
+            .filter(|(_, entry)| entry.fingerprint.is_none());
+        let configured = Vec::from_iter(configured.filter_map(|(name, _)| ServerName::parse(name).ok()));
+        let admitted = Arc::clone(&self.admitted);
+        let admits = move |certificate: &CertificateDer<'_>| {
+            fingerprint(certificate).is_some_and(|found| admitted.read().contains(&found))
+                && !configured.iter().any(|name| names_server(certificate, name))
+        };
+        Ok(Some(Arc::new(self.key.server_config(admits, self.site_tls.clone())?).into()))
+    }
+
+    /// Admits new invitations, and returns true if the sites differ from those with which the server has started.
+    async fn awaits_restart(&self, engine: &Engine) -> Result<bool, Refusal> {
+        let organisation = engine.read(Organisation::read).await?;
+        *self.admitted.write() = admitted(&organisation);
+        Ok(!organisation.current().eq(self.organisation.current()))
+    }
+
+    /// Asks for a restart when the sites have changed. The nodes of a cluster take turns.
+    pub fn follow_organisation(self: &Arc<Self>, node: &Node) {
+        let federation = Arc::clone(self);
+        let engine = node.engine.clone();
+        let members = node.members.clone();
+        tokio::spawn(async move {
+            let round = || async {
+                if federation.awaits_restart(&engine).await? {
+                    let turn = members.as_ref().map_or(0, Members::rank_at_site);
+                    tracing::info!("the sites of the organisation have changed: the server restarts");
+                    tokio::time::sleep(RESTART_DELAY + RESTART_TURN * turn).await;
+                    federation.restart.notify_one();
+                }
+                Ok(NextRound::OnTrigger)
+            };
+            Worker::new("sites of the organisation")
+                .on_change(&engine.changes(organisation::is_change))
+                .run(round)
+                .await;
+        });
     }
 
     /// Creates the client for other servers.
@@ -82,7 +170,8 @@ impl Federation {
             .tls_config();
         Ok(Client::new(
             settings(config, name),
-            self.site_tls.clone(),
+            (self.site_tls.clone(), &self.key),
+            Memory::open(&config.data_dir),
             &tls,
             destinations,
             Arc::new(SystemClock),
@@ -96,7 +185,9 @@ impl Federation {
             return Ok(crate::routes(None));
         }
         let engine = app.engine();
-        let transport = Transport::new(engine.clone(), self.client(config, engine.server_name())?);
+        let addresses = if self.has_listeners() { own_addresses(config) } else { Vec::new() };
+        let witness = Witness::new(&self.seed, node.members.clone(), addresses);
+        let transport = Transport::new(engine.clone(), self.client(config, engine.server_name())?, witness);
         app.set_federation(transport.clone());
         let probes = Arc::clone(&transport);
         tokio::spawn(async move { supervise("sites", || Arc::clone(&probes).run()).await });
@@ -129,22 +220,33 @@ impl Federation {
         config: &Config,
         request: ControlRequest,
     ) -> Result<Value, Refusal> {
+        let own = OwnSite { engine, config, key: &self.key };
         match request {
-            ControlRequest::FederationStatus => self.status().await,
+            ControlRequest::FederationStatus => self.status(engine).await,
+            ControlRequest::SiteInvite { description } => {
+                own.invite(description).await.map(|token| json!(token))
+            }
+            ControlRequest::SiteJoin { token, description } => {
+                own.join(&token, description).await.map(|()| json!({}))
+            }
+            ControlRequest::SiteRemove { server } => own.remove(server).await.map(|()| json!({})),
             ControlRequest::RoomRepair { room } => self.repair_room(engine, &room).await,
             request => request.handle(engine, config).await,
         }
     }
 
     /// `alphorn federation status`
-    async fn status(&self) -> Result<Value, Refusal> {
+    async fn status(&self, engine: &Engine) -> Result<Value, Refusal> {
         let (Some(transport), Some(operations)) = (self.transport.get(), self.operations.get()) else {
             return Err(Refusal::forbidden(
                 "the server runs without federation; enable it, and restart the server",
             ));
         };
         let sites = crate::site_statuses(transport, &**operations).await?;
-        Ok(json!({ "sites": sites }))
+        let awaits_restart = self.awaits_restart(engine).await?;
+        Ok(
+            json!({ "sites": sites, "awaits_restart": awaits_restart, "is_replaced": transport.successor().is_some() }),
+        )
     }
 
     /// `alphorn room repair`
@@ -154,6 +256,11 @@ impl Federation {
         let changed = crate::repair_room(engine, &**operations, Actor::command_line(), &room).await?;
         Ok(json!({ "changed": changed }))
     }
+}
+
+fn admitted(organisation: &Organisation) -> BTreeSet<String> {
+    let members = organisation.current().map(|(_, member)| &member.fingerprint);
+    members.chain(organisation.invitations.keys()).cloned().collect()
 }
 
 /// Adds compression to all routes if a site has a slow link.
@@ -234,6 +341,7 @@ fn site(server: OwnedServerName, entry: &crate::config::Site) -> SiteSettings {
         addresses: entry.addresses.iter().filter_map(|address| host_and_port(address)).collect(),
         keys: entry.keys.iter().filter_map(|(id, key)| Some((id.clone(), normalise_key(id, key)?))).collect(),
         has_mutual_tls: entry.mutual_tls,
+        fingerprint: entry.fingerprint.clone(),
         urls: entry.origins().collect(),
     }
 }

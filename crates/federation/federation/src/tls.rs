@@ -8,10 +8,10 @@ use std::{
 use alphorn_model::ServerName;
 use parking_lot::RwLock;
 use rustls::{
-    ClientConfig, RootCertStore, ServerConfig, SignatureScheme,
+    ClientConfig, RootCertStore, SignatureScheme,
     client::{ResolvesClientCert, verify_server_name},
     crypto::ring,
-    server::{ClientHello, ParsedCertificate, ResolvesServerCert, WebPkiClientVerifier},
+    server::{ParsedCertificate, WebPkiClientVerifier},
     sign::CertifiedKey,
 };
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, UnixTime, pem::PemObject as _};
@@ -95,24 +95,16 @@ impl SiteTls {
             .map_err(|error| unusable(&self.files[0], error))
     }
 
-    fn verifier(&self) -> Result<Arc<dyn rustls::server::danger::ClientCertVerifier>, rustls::Error> {
+    pub(crate) fn verifier(
+        &self,
+    ) -> Result<Arc<dyn rustls::server::danger::ClientCertVerifier>, rustls::Error> {
         WebPkiClientVerifier::builder_with_provider(Arc::clone(&self.roots), ring::default_provider().into())
             .build()
             .map_err(|error| rustls::Error::General(error.to_string()))
     }
 
-    /// Returns the configuration of the listener for sites.
-    ///
-    /// # Errors
-    /// If the TLS library rejects it.
-    pub fn server_config(self: &Arc<Self>) -> Result<ServerConfig, TlsError> {
-        let mut config = ServerConfig::builder_with_provider(ring::default_provider().into())
-            .with_safe_default_protocol_versions()?
-            .with_client_cert_verifier(self.verifier()?)
-            .with_cert_resolver(Arc::<Self>::clone(self));
-        // Sessions stay in memory: a ticket would contain the client's certificate, which is too much for slow links.
-        config.alpn_protocols = protocols();
-        Ok(config)
+    pub(crate) fn certificate(&self) -> Arc<CertifiedKey> {
+        Arc::clone(&self.current.read())
     }
 
     pub(crate) fn client_config(self: &Arc<Self>) -> Result<ClientConfig, TlsError> {
@@ -122,12 +114,6 @@ impl SiteTls {
             .with_client_cert_resolver(Arc::<Self>::clone(self));
         config.alpn_protocols = protocols();
         Ok(config)
-    }
-}
-
-impl ResolvesServerCert for SiteTls {
-    fn resolve(&self, _: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
-        Some(Arc::clone(&self.current.read()))
     }
 }
 

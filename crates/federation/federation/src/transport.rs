@@ -24,10 +24,12 @@ use crate::{
     client::{Client, LARGE_BODY_BYTES},
     health::Statistics,
     keys::{KeyRing, Purpose},
+    pinning::fingerprint,
     probe::{EXPIRY_WARNING_MS, watch_site},
     settings::is_same_name,
     signatures::verify,
     tls::{ClientCertificate, names_server},
+    witness::Witness,
 };
 
 /// How often idle connections are closed, and the certificate is read again.
@@ -39,7 +41,8 @@ const SIGNATURES_MAX: usize = 4;
 
 /// The connections to other servers.
 pub struct Transport {
-    engine: Engine,
+    pub(crate) engine: Engine,
+    pub(crate) witness: Witness,
     pub(crate) client: Arc<Client>,
     pub(crate) keys: KeyRing,
     sites: Vec<Site>,
@@ -53,13 +56,13 @@ fn unauthorized(message: impl Into<String>) -> Refusal {
 
 impl Transport {
     /// Creates the transport.
-    #[must_use]
-    pub fn new(engine: Engine, client: Client) -> Arc<Self> {
+    pub(crate) fn new(engine: Engine, client: Client, witness: Witness) -> Arc<Self> {
         let client = Arc::new(client);
         Arc::new(Self {
             keys: KeyRing::new(engine.clone(), Arc::clone(&client)),
             sites: client.settings.sites.iter().map(|entry| entry.site.clone()).collect(),
             engine,
+            witness,
             client,
             accepted: AtomicU64::new(0),
             refused: AtomicU64::new(0),
@@ -70,7 +73,7 @@ impl Transport {
     pub async fn run(self: Arc<Self>) {
         let (client, engine) = (&self.client, &self.engine);
         let probes = client.settings.sites.iter().map(|entry| watch_site(client, engine, &self.keys, entry));
-        tokio::join!(join_all(probes), self.maintain());
+        tokio::join!(join_all(probes), self.maintain(), Arc::clone(&self).bear_witness());
     }
 
     async fn maintain(&self) {
@@ -127,7 +130,11 @@ impl Transport {
             return Err(FederationError::NotAllowed(origin).into_refusal());
         }
         let certificate = request.extensions.get::<ClientCertificate>();
-        let is_certified = certificate.is_some_and(|certificate| names_server(&certificate.0, &origin));
+        let pinned = self.client.settings.site(&origin).and_then(|entry| entry.fingerprint.as_ref());
+        let is_certified = certificate.is_some_and(|certificate| match pinned {
+            Some(pinned) => fingerprint(&certificate.0).as_ref() == Some(pinned),
+            None => names_server(&certificate.0, &origin),
+        });
         if !is_certified && self.client.settings.site(&origin).is_some_and(|entry| entry.has_mutual_tls) {
             return Err(unauthorized(format!("the connection has no client certificate for {origin}")));
         }

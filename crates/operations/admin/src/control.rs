@@ -265,7 +265,10 @@ async fn change_group(
     create: bool,
 ) -> Result<Value, Refusal> {
     let users = |names: &[String]| {
-        names.iter().map(|name| user_id(engine.server_name(), name)).collect::<Result<Vec<_>, _>>()
+        let user = |name: &String| {
+            alphorn_model::UserId::parse(name.as_str()).or_else(|_| user_id(engine.server_name(), name))
+        };
+        names.iter().map(user).collect::<Result<Vec<_>, _>>()
     };
     let (add, remove) = (users(add)?, users(remove)?);
     let wanted = name.clone();

@@ -21,6 +21,7 @@ use alphorn_host::metrics::Metrics;
 use axum::Router;
 use connection_slot::ConnectionSlot;
 use http::HeaderValue;
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::sync::watch;
 use tokio_rustls::TlsAcceptor;
@@ -31,6 +32,11 @@ const HEADERS_BYTES_MAX: u64 = 64 << 20;
 
 /// Connections that can wait to be accepted. After a restart, all clients connect at once.
 const BACKLOG: u32 = 4_096;
+
+/// A connection of any kind.
+pub trait Stream: AsyncRead + AsyncWrite + Unpin + Send + 'static {}
+
+impl<S: AsyncRead + AsyncWrite + Unpin + Send + 'static> Stream for S {}
 
 /// The state that all listeners share.
 pub struct HttpServer {
@@ -103,12 +109,26 @@ impl HttpServer {
             };
             match accepted {
                 Ok((stream, peer)) => {
-                    if let Some(slot) = ConnectionSlot::take(&self, peer.ip()) {
+                    if stream.set_nodelay(true).is_ok()
+                        && let Some(slot) = ConnectionSlot::take(&self, peer.ip())
+                    {
                         tokio::spawn(connection::serve(slot, stream, peer, tls.clone()));
                     }
                 }
                 Err(error) => self.handle_accept_error(&error).await,
             }
+        }
+    }
+
+    /// Serves a connection that has not arrived at a listener, unless its network has reached the limit.
+    pub fn serve(self: &Arc<Self>, stream: impl Stream, peer: SocketAddr, tls: TlsAcceptor) {
+        self.serve_boxed(Box::new(stream), peer, tls);
+    }
+
+    /// The code of connections is compiled once, and not for each kind of stream.
+    fn serve_boxed(self: &Arc<Self>, stream: Box<dyn Stream>, peer: SocketAddr, tls: TlsAcceptor) {
+        if let Some(slot) = ConnectionSlot::take(self, peer.ip()) {
+            tokio::spawn(connection::serve(slot, stream, peer, Some(tls)));
         }
     }
 

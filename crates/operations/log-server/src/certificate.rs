@@ -38,11 +38,17 @@ pub(super) fn new_authority() -> Result<(String, String), rcgen::Error> {
     Ok((certificate.pem(), key.serialize_pem()))
 }
 
-/// Issues a certificate for the log server at an address. Returns it with its key, in PEM format.
-pub(super) fn issue(authority_key: &str, address: &str) -> Result<(String, String), rcgen::Error> {
+/// Issues a certificate for the log server at an address, and at the one under which a hoster publishes it. Returns it with its key, in PEM format.
+pub(super) fn issue(
+    authority_key: &str,
+    address: &str,
+    public: Option<String>,
+) -> Result<(String, String), rcgen::Error> {
     let issuer = Issuer::new(authority_params(), KeyPair::from_pem(authority_key)?);
     let mut params = params(address, SERVER_DAYS);
-    params.subject_alt_names = CertificateParams::new(vec![address.to_owned()])?.subject_alt_names;
+    params.subject_alt_names =
+        CertificateParams::new(Vec::from_iter([address.to_owned()].into_iter().chain(public)))?
+            .subject_alt_names;
     params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
     // Log servers also present it when they connect to each other.
     params.extended_key_usages =

@@ -63,11 +63,15 @@ pub fn cluster(
             ClusterCommand::Create { address } => {
                 machines::create(config, environment, output, *address).await
             }
-            ClusterCommand::Join { machine: Some(machine), token: Some(token), address } => {
-                Box::pin(join::join(config, environment, output, (*machine, token), *address)).await
+            ClusterCommand::Join { machine: Some(machine), token: Some(token), address, wait } => {
+                let entry = join::Entry { machine: *machine, token, waits: *wait };
+                Box::pin(join::join(config, environment, output, entry, *address)).await
             }
             ClusterCommand::Join { .. } => join(config, output).await,
-            ClusterCommand::Token { standby } => machines::token(config, output, standby.as_deref()).await,
+            ClusterCommand::Token { standby, at } => {
+                machines::token(config, output, standby.as_deref(), *at).await
+            }
+            ClusterCommand::RemoveStandby { name } => sites::remove_standby(config, output, name).await,
             ClusterCommand::Replace { machine } => machines::replace(config, output, *machine).await,
             ClusterCommand::LogServer => machines::run_log_server(config, environment).await,
             ClusterCommand::Init { replicas } => init(config, output, usize::from(*replicas)).await,

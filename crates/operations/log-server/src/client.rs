@@ -66,10 +66,24 @@ pub(crate) async fn post<T: DeserializeOwned>(
     body: &(impl Serialize + Sync),
 ) -> Result<T, RequestError> {
     let at = SocketAddr::new(address, MACHINE_PORT);
-    let unexpected = |error: &dyn std::fmt::Display| RequestError::Unexpected(at, error.to_string());
     let unreachable = |error: &dyn std::fmt::Display| RequestError::Unreachable(at, error.to_string());
     let stream = tokio::time::timeout(CONNECT_TIMEOUT, TcpStream::connect(at)).await;
     let stream = stream.map_err(|_| unreachable(&"no response"))?.map_err(|error| unreachable(&error))?;
+    post_on(stream, address, authority, bearer, path, body).await
+}
+
+/// Like [`post`], on a connection that is open already.
+pub(crate) async fn post_on<T: DeserializeOwned>(
+    stream: TcpStream,
+    address: IpAddr,
+    authority: Fingerprint,
+    bearer: Option<&str>,
+    path: &str,
+    body: &(impl Serialize + Sync),
+) -> Result<T, RequestError> {
+    let at = SocketAddr::new(address, MACHINE_PORT);
+    let unexpected = |error: &dyn std::fmt::Display| RequestError::Unexpected(at, error.to_string());
+    let unreachable = |error: &dyn std::fmt::Display| RequestError::Unreachable(at, error.to_string());
     let connector = TlsConnector::from(Arc::new(tls_config(authority).map_err(|error| unexpected(&error))?));
     let stream =
         tokio::time::timeout(CONNECT_TIMEOUT, connector.connect(ServerName::from(address), stream)).await;

@@ -25,12 +25,13 @@ use sha2::{Digest as _, Sha256};
 use tokio::sync::watch;
 use tokio_rustls::TlsAcceptor;
 
-use crate::MACHINE_PORT;
 use crate::client::ErrorBody;
+use crate::files::Dialled;
 use crate::files::LocalCluster;
 use crate::site::{self, Site};
 use crate::state::{State, bearer};
 use crate::token::{Permission, permission, redeem};
+use crate::{MACHINE_PORT, outward};
 
 pub(crate) const JOIN: &str = "/_alphorn/cluster/v1/join";
 pub(crate) const HELLO: &str = "/_alphorn/cluster/v1/hello";
@@ -117,6 +118,7 @@ pub(super) async fn listen(
     let config = Config { trusted_proxies: Vec::new(), ..state.config.clone() };
     let server = HttpServer::new(router, &config, Arc::new(Metrics::new()), stopping)?;
     let tls = TlsAcceptor::from(Arc::new(certificates.tls_config()?));
+    tokio::spawn(outward::offer_joining(state.config.data_dir.clone(), Arc::clone(&server), tls.clone()));
     tokio::spawn(server.accept(socket, Some(tls)));
     Ok(())
 }
@@ -190,7 +192,7 @@ async fn admit(state: &State, permission: &Permission, request: JoinRequest) -> 
         files.extend(read_text(&data_dir.join(name))?.map(|content| (name.to_owned(), content)));
     }
     let cluster = match &permission.standby {
-        Some(name) => admit_site(state, name, request).await?,
+        Some(name) => admit_site(state, name, permission.dial, request).await?,
         None => admit_machine(state, permission.replaces, request).await?,
     };
     Ok(Welcome { server_name, cluster, files })
@@ -223,20 +225,33 @@ async fn admit_machine(
 }
 
 /// Lets a machine start a standby site, and returns the cluster as that machine sees it.
-async fn admit_site(state: &State, name: &str, request: JoinRequest) -> anyhow::Result<LocalCluster> {
+async fn admit_site(
+    state: &State,
+    name: &str,
+    dial: Option<IpAddr>,
+    request: JoinRequest,
+) -> anyhow::Result<LocalCluster> {
     let (manager, own) = (state.manager().await?, state.cluster());
     site::check_new(&manager, own.site.as_ref(), name).await?;
     let site = Site {
         name: name.to_owned(),
         number: site::assign_number(&manager, own.site.as_ref(), name).await?,
         parent: own.site_name().to_owned(),
-        parent_addresses: own.machine_addresses(),
+        parent_addresses: if dial.is_some() { Vec::new() } else { own.machine_addresses() },
+        dialled_at: dial,
     };
     let node = site.first_node()?;
     anyhow::ensure!(redeem(&state.config.data_dir, &request.secret), "the token was used in the meantime");
+    outward::set(&manager.cluster().shared_values(), name, dial).await?;
     tracing::info!(site = name, address = %request.address, "a standby site joined");
     let machines = Machines::starting_at(node, request.address, request.log_server);
-    Ok(LocalCluster { node, credentials: own.credentials, machines, site: Some(site) })
+    Ok(LocalCluster {
+        node,
+        credentials: own.credentials.for_new_site(),
+        machines,
+        site: Some(site),
+        dialled: Dialled::new(),
+    })
 }
 
 fn check(request: &JoinRequest, server_name: &str) -> anyhow::Result<()> {

@@ -29,10 +29,15 @@ pub async fn check(config: &Config) -> Vec<Finding> {
     }
     let nodes = standby_sites::nodes(config).await.unwrap_or_default();
     findings.extend(
-        join_all(nodes.iter().filter(|node| node.ready).map(|node| check_node(config, node)))
-            .await
-            .into_iter()
-            .flatten(),
+        join_all(
+            nodes
+                .iter()
+                .filter(|node| node.ready || standby_sites::is_mirroring(node))
+                .map(|node| check_node(config, node)),
+        )
+        .await
+        .into_iter()
+        .flatten(),
     );
     findings
 }
@@ -66,7 +71,7 @@ async fn check_node(config: &Config, NodeStatus { node, url, .. }: &NodeStatus) 
     let found =
         format!("open pages cannot change to node {node} at {url}: {}", refusal_at(config, url).await?);
     let remedy =
-        "set its `cluster.node_url` to an address that devices reach, and that its certificate covers";
+        "set its `cluster.node_url` to a host name that devices reach, and that its certificate covers";
     Some(Finding::warning(CHECK, found, remedy).about(format_args!("failover-{node}")))
 }
 

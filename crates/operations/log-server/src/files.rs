@@ -27,6 +27,9 @@ const SECRET_CHARS: usize = 43;
 pub(super) const NODE_USER: &str = "alphorn";
 pub(super) const OPERATOR_USER: &str = "operator";
 
+/// The address of each standby site, by its name.
+pub(crate) type Dialled = std::collections::BTreeMap<String, IpAddr>;
+
 /// The secrets that all machines of a cluster share.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Credentials {
@@ -36,23 +39,48 @@ pub(crate) struct Credentials {
     pub(super) operator_password: String,
     /// For connections between log servers.
     pub(super) route_password: String,
+    /// For the links between sites. Sites that share the other passwords with the first one derive it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) link_password: Option<String>,
     /// The authority that issues the certificates of the log servers.
     pub(crate) authority_pem: String,
     pub(super) authority_key: String,
 }
 
+fn random() -> String {
+    secret::alphanumeric(&SystemEntropy, SECRET_CHARS)
+}
+
 impl Credentials {
     pub(crate) fn new() -> anyhow::Result<Self> {
         let (authority_pem, authority_key) = certificate::new_authority()?;
-        let random = || secret::alphanumeric(&SystemEntropy, SECRET_CHARS);
         Ok(Self {
             secret: random(),
             node_password: random(),
             operator_password: random(),
             route_password: random(),
+            link_password: None,
             authority_pem,
             authority_key,
         })
+    }
+
+    pub(super) fn link_password(&self) -> String {
+        let derived = || {
+            hex::encode(alphorn_egress::hmac_sha256(self.route_password.as_bytes(), b"links between sites"))
+        };
+        self.link_password.clone().unwrap_or_else(derived)
+    }
+
+    /// Returns those of a new standby site, which cannot sign in at this site's log servers with them.
+    pub(super) fn for_new_site(&self) -> Self {
+        Self {
+            node_password: random(),
+            operator_password: random(),
+            route_password: random(),
+            link_password: Some(self.link_password()),
+            ..self.clone()
+        }
     }
 }
 
@@ -67,6 +95,9 @@ pub struct LocalCluster {
     /// `None` at the first site.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) site: Option<Site>,
+    /// The standby sites to which this site connects.
+    #[serde(default, skip_serializing_if = "Dialled::is_empty")]
+    pub(crate) dialled: Dialled,
 }
 
 /// The path of a file in the folder.
@@ -223,8 +254,13 @@ mod tests {
         machines.add([10, 0, 0, 2].into(), "b".to_owned(), None).unwrap();
         machines.add([10, 0, 0, 3].into(), "c".to_owned(), None).unwrap();
         machines.set_stage(3, Stage::Member);
-        let cluster =
-            LocalCluster { node: 3, credentials: Credentials::new().unwrap(), machines, site: None };
+        let cluster = LocalCluster {
+            node: 3,
+            credentials: Credentials::new().unwrap(),
+            machines,
+            site: None,
+            dialled: Dialled::new(),
+        };
         cluster.write(&config).unwrap();
         let read = LocalCluster::read(folder.path()).unwrap().unwrap();
         let node = read.configure(&config).unwrap().cluster;

@@ -18,6 +18,7 @@ pub mod loading;
 mod marks;
 mod nats_config;
 pub mod node_connection;
+mod outward;
 mod process;
 pub mod replica;
 mod salvage;

@@ -1,19 +1,22 @@
 //! The configuration of this machine's log server. NATS accepts JSON, which needs no special quoting.
 
+mod links;
+
 use std::collections::BTreeSet;
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use alphorn_cluster::Stage;
+use alphorn_config::Config;
 use alphorn_host::data_dir::write_file;
 use alphorn_host::os;
 use anyhow::Context as _;
 use serde_json::{Value, json};
 
 use crate::files::{Credentials, LocalCluster, NODE_USER, OPERATOR_USER, path};
-use crate::site::{Site, domain};
-use crate::{CLIENT_PORT, ROUTE_PORT, SITE_PORT, loading, marks, tls_files};
+use crate::site::domain;
+use crate::{CLIENT_PORT, ROUTE_PORT, loading, marks, tls_files};
 
 const ROUTE_USER: &str = "routes";
 /// Without authentication, so only for this machine.
@@ -27,9 +30,10 @@ pub(super) fn file(data_dir: &Path) -> PathBuf {
 }
 
 /// Writes the configuration.
-pub(super) fn write(data_dir: &Path, cluster: &LocalCluster) -> anyhow::Result<()> {
-    let content = serde_json::to_vec_pretty(&configuration(data_dir, cluster)?)?;
-    Ok(write_file(&file(data_dir), &content, 0o600)?)
+pub(super) fn write(config: &Config, cluster: &LocalCluster) -> anyhow::Result<()> {
+    let mut content = configuration(&config.data_dir, cluster)?;
+    links::add(&mut content, cluster, &config.cluster.name)?;
+    Ok(write_file(&file(&config.data_dir), &serde_json::to_vec_pretty(&content)?, 0o600)?)
 }
 
 /// The path of the configuration for [`write_companion`].
@@ -45,7 +49,6 @@ pub(super) fn write_companion(data_dir: &Path, cluster: &LocalCluster) -> anyhow
     if let Some(settings) = config.as_object_mut() {
         settings.remove("jetstream");
         settings.remove("http");
-        settings.remove("leafnodes");
         settings.insert("server_name".to_owned(), format!("companion-{}", cluster.node).into());
         settings.insert("listen".to_owned(), ANY_PORT.into());
     }
@@ -69,9 +72,7 @@ fn configuration(data_dir: &Path, cluster: &LocalCluster) -> anyhow::Result<Valu
     let site = cluster.site_name();
     // Both ends of a leaf connection need different names.
     let name = if site.is_empty() { "alphorn".to_owned() } else { format!("alphorn-{site}") };
-    let parent = cluster.site.as_ref().and_then(|site| remote(site, route_password, &tls));
-    let mut mutual_tls = tls.clone();
-    mutual_tls["verify"] = true.into();
+    let client = |user, password| json!({ "user": user, "password": password, "allowed_connection_types": ["STANDARD"] });
     Ok(json!({
         "server_name": own.log_server,
         "listen": SocketAddr::new(own.address, CLIENT_PORT).to_string(),
@@ -86,8 +87,8 @@ fn configuration(data_dir: &Path, cluster: &LocalCluster) -> anyhow::Result<Valu
             "max_memory_store": MEMORY_BYTES_MAX,
         },
         "accounts": {
-            "ALPHORN": { "jetstream": "enabled", "users": [{ "user": NODE_USER, "password": node_password }] },
-            "SYS": { "users": [{ "user": OPERATOR_USER, "password": operator_password }] },
+            "ALPHORN": { "jetstream": "enabled", "users": [client(NODE_USER, node_password)] },
+            "SYS": { "users": [client(OPERATOR_USER, operator_password)] },
         },
         "system_account": "SYS",
         "tls": tls,
@@ -98,27 +99,7 @@ fn configuration(data_dir: &Path, cluster: &LocalCluster) -> anyhow::Result<Valu
             "routes": routes(cluster, route_password),
             "tls": tls,
         },
-        "leafnodes": {
-            "listen": SocketAddr::new(own.address, SITE_PORT).to_string(),
-            "authorization": { "user": site_user(site), "password": route_password, "account": "ALPHORN" },
-            "tls": mutual_tls,
-            "remotes": Vec::from_iter(parent),
-        },
     }))
-}
-
-/// The user as which standby sites connect to a site. It differs for each site, because the addresses of a lost site can
-/// be given to a new one. Connecting to that would close a loop.
-fn site_user(site: &str) -> String {
-    format!("to-{}", domain(site))
-}
-
-/// The connection to the site that admitted this one; `None` if its addresses belong to other sites now.
-fn remote(site: &Site, password: &str, tls: &Value) -> Option<Value> {
-    let user = site_user(&site.parent);
-    let url = |address: &IpAddr| format!("tls://{user}:{password}@{}", SocketAddr::new(*address, SITE_PORT));
-    let urls: Vec<_> = site.parent_addresses.iter().map(url).collect();
-    (!urls.is_empty()).then(|| json!({ "urls": urls, "account": "ALPHORN", "tls": tls }))
 }
 
 /// The log servers that have joined, and this one. A new server derives from their number how many it needs for a
@@ -151,8 +132,13 @@ mod tests {
         machines.add([10, 0, 0, 2].into(), "b".to_owned(), None).unwrap();
         machines.add([10, 0, 0, 3].into(), "c".to_owned(), None).unwrap();
         machines.set_stage(2, Stage::Joining);
-        let cluster =
-            LocalCluster { node: 2, credentials: Credentials::new().unwrap(), machines, site: None };
+        let cluster = LocalCluster {
+            node: 2,
+            credentials: Credentials::new().unwrap(),
+            machines,
+            site: None,
+            dialled: crate::files::Dialled::new(),
+        };
         let config = configuration(folder.path(), &cluster).unwrap();
         let routes = config["cluster"]["routes"].as_array().unwrap();
         assert_eq!(routes.len(), 2, "{routes:?}");
@@ -165,8 +151,13 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let (data_dir, name) = (folder.path(), marks::create(folder.path()).unwrap());
         let machines = Machines::first([10, 0, 0, 1].into(), name.clone());
-        let cluster =
-            LocalCluster { node: 1, credentials: Credentials::new().unwrap(), machines, site: None };
+        let cluster = LocalCluster {
+            node: 1,
+            credentials: Credentials::new().unwrap(),
+            machines,
+            site: None,
+            dialled: crate::files::Dialled::new(),
+        };
         let flushes = || configuration(data_dir, &cluster).unwrap()["jetstream"]["sync_interval"] == "always";
         LocalCluster::begin(data_dir).unwrap();
         loading::begin(data_dir).unwrap();

@@ -1,5 +1,5 @@
 //! Standby sites whose log servers Alphorn manages. Their log servers connect as leaf nodes to those of the site that
-//! admitted them. That link serves both directions, whichever of the two sites is active.
+//! admitted them. With `outward.rs`, it is the other way round. The link serves both directions, whichever of the two sites is active.
 
 use std::net::IpAddr;
 
@@ -26,6 +26,9 @@ pub(crate) struct Site {
     pub(crate) parent: String,
     /// The last known addresses of that site's machines.
     pub(crate) parent_addresses: Vec<IpAddr>,
+    /// The address to which that site connects, if this one does not connect to it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) dialled_at: Option<IpAddr>,
 }
 
 impl Site {

@@ -74,7 +74,9 @@ impl State {
         let is_changed = self.cluster.send_if_modified(|current| {
             let mut next = current.clone();
             change(&mut next);
-            if (&next.machines, &next.site) == (&current.machines, &current.site) {
+            if (&next.machines, &next.site, &next.dialled)
+                == (&current.machines, &current.site, &current.dialled)
+            {
                 return false;
             }
             if next.own().is_some() {

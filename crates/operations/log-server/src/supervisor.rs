@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use alphorn_cluster::{Machines, Stage};
+use alphorn_cluster::{Machines, Manager, Stage};
 use alphorn_config::Config;
 use alphorn_host::data_dir::DataDir;
 use alphorn_listener::certificates::Certificates;
@@ -18,7 +18,7 @@ use crate::files::{FOLDER, LocalCluster};
 use crate::replica;
 use crate::state::{State, bearer};
 use crate::token::fingerprint;
-use crate::{exchange, fault, marks, nats_config, process, tls_files};
+use crate::{exchange, fault, marks, nats_config, outward, process, tls_files};
 
 /// How often the list of machines is read, and how often a stable cluster is checked.
 const FOLLOW_INTERVAL: Duration = Duration::from_secs(2);
@@ -50,8 +50,9 @@ pub(crate) async fn run(
     fault::undo(data_dir);
     tokio::select! {
         outcome = keep_running(&state, program, quiet, stopping) => outcome,
-        () = follow(&state) => Ok(()),
+        () = Box::pin(follow(&state)) => Ok(()),
         () = follow_parent(&state) => Ok(()),
+        () = Box::pin(seal_on_request(&state)) => Ok(()),
         () = renew_certificates(&state, &certificates) => Ok(()),
     }
 }
@@ -80,7 +81,7 @@ async fn keep_running(
                 confirmed = confirm(&current, state) => confirmed?,
             }
         }
-        nats_config::write(data_dir, &current)?;
+        nats_config::write(&state.config, &current)?;
         let mut child = process::start(&program, data_dir, quiet)?;
         let counting = tokio::spawn(count(Arc::clone(state)));
         let electing = tokio::spawn(help_to_elect(Arc::clone(state), program.clone()));
@@ -290,12 +291,36 @@ async fn follow_once(state: &State, check: bool) -> anyhow::Result<bool> {
     let Some((machines, _)) = manager.machines().await? else { return Ok(false) };
     let is_stable = is_stable(&machines);
     let mut changed = state.update(machines)?;
+    follow_dialled_sites(state, &manager).await?;
     if (check || !is_stable)
         && let Some(own) = state.cluster().own()
     {
         changed |= manager.advance(&own.log_server).await?;
     }
     Ok(changed)
+}
+
+async fn follow_dialled_sites(state: &State, manager: &Manager) -> anyhow::Result<()> {
+    let (dialled, _) = outward::read(&manager.cluster().shared_values()).await?;
+    if state.change(|cluster| cluster.dialled = dialled)? {
+        nats_config::write(&state.config, &state.cluster())?;
+        process::reload(&state.config.data_dir);
+    }
+    Ok(())
+}
+
+/// Seals this site's log when a standby site takes over, which cannot change it over the link. Never ends.
+async fn seal_on_request(state: &State) {
+    let mut changes = state.cluster.subscribe();
+    loop {
+        if let Ok(manager) = state.manager().await {
+            tokio::select! {
+                () = manager.cluster().seal_on_request() => {}
+                _ = changes.changed() => continue,
+            }
+        }
+        tokio::time::sleep(RESTART_DELAY).await;
+    }
 }
 
 fn is_stable(machines: &Machines) -> bool {

@@ -31,7 +31,10 @@ pub(super) fn renew_if_due(data_dir: &Path, cluster: &LocalCluster) -> anyhow::R
         read_text(&certificate_file)?.is_some_and(|chain| chain.ends_with(&credentials.authority_pem));
     let is_due = !is_own || !is_recent(&certificate_file) || !key_file.exists();
     let Some(own) = cluster.own().filter(|_| is_due) else { return Ok(false) };
-    let (certificate, key) = issue(&credentials.authority_key, &own.address.to_string())?;
+    let public =
+        cluster.site.as_ref().and_then(|site| site.dialled_at).filter(|public| *public != own.address);
+    let (certificate, key) =
+        issue(&credentials.authority_key, &own.address.to_string(), public.map(|public| public.to_string()))?;
     // A joining machine only knows the fingerprint of the authority.
     let chain = format!("{certificate}{}", credentials.authority_pem);
     write_file(&key_file, key.as_bytes(), 0o600)?;

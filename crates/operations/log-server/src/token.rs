@@ -5,6 +5,7 @@
 //! once, and so does joining with its token.
 
 use std::fmt;
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
@@ -73,6 +74,9 @@ pub(super) struct Permission {
     /// The name of the standby site whose first machine the joining one becomes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) standby: Option<String>,
+    /// The address at which that machine waits for this one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) dial: Option<IpAddr>,
 }
 
 fn file(data_dir: &Path, secret: &str) -> PathBuf {
@@ -83,7 +87,7 @@ fn file(data_dir: &Path, secret: &str) -> PathBuf {
 impl Token {
     /// Creates a token that permits one machine to join, optionally in place of another one.
     pub fn create(data_dir: &Path, authority: Fingerprint, replaces: Option<u32>) -> anyhow::Result<Self> {
-        Self::store(data_dir, authority, replaces, None)
+        Self::store(data_dir, authority, replaces, None, None)
     }
 
     /// Creates a token that permits one machine to start a standby site.
@@ -91,8 +95,9 @@ impl Token {
         data_dir: &Path,
         authority: Fingerprint,
         site: &str,
+        dial: Option<IpAddr>,
     ) -> anyhow::Result<Self> {
-        Self::store(data_dir, authority, None, Some(site.to_owned()))
+        Self::store(data_dir, authority, None, Some(site.to_owned()), dial)
     }
 
     fn store(
@@ -100,6 +105,7 @@ impl Token {
         authority: Fingerprint,
         replaces: Option<u32>,
         standby: Option<String>,
+        dial: Option<IpAddr>,
     ) -> anyhow::Result<Self> {
         let mut secret = [0; SECRET_BYTES];
         SystemEntropy.fill(&mut secret);
@@ -107,7 +113,8 @@ impl Token {
         let folder = path(data_dir, FOLDER);
         make_private_folder(&folder)?;
         delete_expired(&folder)?;
-        let permission = Permission { expires_at_ms: SystemClock.now_ms() + VALIDITY_MS, replaces, standby };
+        let permission =
+            Permission { expires_at_ms: SystemClock.now_ms() + VALIDITY_MS, replaces, standby, dial };
         write_file(&file(data_dir, &token.secret()), &serde_json::to_vec(&permission)?, 0o600)?;
         Ok(token)
     }
@@ -141,6 +148,12 @@ pub(super) fn permission(data_dir: &Path, secret: &str) -> Option<Permission> {
     read(&file(data_dir, secret)).filter(is_valid)
 }
 
+/// Returns the addresses of the machines that have a token, and wait for this one.
+pub(super) fn waiting_machines(data_dir: &Path) -> Vec<IpAddr> {
+    let files = std::fs::read_dir(path(data_dir, FOLDER)).into_iter().flatten().flatten();
+    files.filter_map(|file| read(&file.path()).filter(is_valid)?.dial).collect()
+}
+
 /// Uses a secret. Returns false if somebody else was faster.
 pub(super) fn redeem(data_dir: &Path, secret: &str) -> bool {
     std::fs::remove_file(file(data_dir, secret)).is_ok()
@@ -167,7 +180,7 @@ mod tests {
     fn expired_tokens_are_deleted() {
         let data = tempfile::tempdir().unwrap();
         let old = Token::create(data.path(), [7; 32], None).unwrap();
-        let expired = Permission { expires_at_ms: 1, replaces: None, standby: None };
+        let expired = Permission { expires_at_ms: 1, replaces: None, standby: None, dial: None };
         std::fs::write(file(data.path(), &old.secret()), serde_json::to_vec(&expired).unwrap()).unwrap();
         assert_eq!(permission(data.path(), &old.secret()), None);
         Token::create(data.path(), [7; 32], None).unwrap();

@@ -2,7 +2,7 @@
 
 use alphorn_alert_tables::prelude::*;
 use alphorn_engine::ReadError;
-use alphorn_http::{ApiBuilder, Result, openapi::Empty};
+use alphorn_http::{ApiBuilder, Callers, Result, openapi::Empty};
 use alphorn_model::form::check_range;
 use alphorn_store::Reader;
 use http::Method;
@@ -18,7 +18,7 @@ use crate::{
     people::Person,
     plan::{self, TARGETS_MAX},
     preview::{Audience, Preview},
-    sites::{self, SiteAudiences},
+    sites::{self, SiteAudiences, overview::CopiedSites},
 };
 
 pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
@@ -42,6 +42,16 @@ pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
         callers::ANY_ROLE,
         ("audiences.previewAudience", "Returns whom an audience would reach."),
         preview,
+    )
+    .on_request(
+        Method::GET,
+        "/sites",
+        Callers::Staff,
+        (
+            "audiences.listSites",
+            "Returns the copies of the other sites: who is on duty, templates and readiness.",
+        ),
+        copied_sites,
     )
 }
 
@@ -85,6 +95,12 @@ async fn remote_choices(Request { session, .. }: Request) -> Result<RemoteChoice
     Ok(RemoteChoices { sites: sites::audiences(&session.alerts).await })
 }
 
+async fn copied_sites(Request { session, .. }: Request) -> Result<CopiedSites> {
+    session.limit("alert overview")?;
+    let alerts = session.alerts.clone();
+    session.read(move |reader, access| CopiedSites::read(reader, &alerts, &access)).await
+}
+
 async fn preview(Request { session, body, .. }: Request<(), Empty, Audience>) -> Result<Preview> {
     check_range("the number of audiences", body.audience.len(), 0..=TARGETS_MAX)?;
     session.limit("alert setup")?;
@@ -94,7 +110,7 @@ async fn preview(Request { session, body, .. }: Request<(), Empty, Audience>) ->
         Preview::of(reader, &alerts, &request)
     });
     let mut preview = read.await?;
-    sites::add_previews(&session.alerts, &body, &mut preview).await;
+    sites::add_previews(&session.alerts, &body, &mut preview).await?;
     Ok(preview)
 }
 

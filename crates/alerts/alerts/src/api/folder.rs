@@ -19,6 +19,7 @@ use crate::{
     folder::{
         Audiences, FolderCoverage, PublishedItem, all_items, copies,
         publishing::{Change, FOLDER_BYTES_MAX},
+        with_copied_items,
     },
     link::ID_CHARS,
 };
@@ -86,9 +87,10 @@ struct Folder {
 async fn own(Request { session, .. }: Request) -> Result<Folder> {
     session.limit("alert overview")?;
     let device = session.client.device.clone();
+    let alerts = session.alerts.clone();
     let read = session.read(move |reader, access| {
         let audiences = Audiences::of(reader, &access.user)?;
-        let mut items = all_items(reader)?;
+        let mut items = with_copied_items(reader, &alerts)?;
         items.retain(|published| audiences.receive(published));
 
         let copy = copies(reader, &access.user)?.remove(&device);
@@ -113,10 +115,10 @@ async fn report(Request { session, body, .. }: Request<(), Empty, FolderCopy>) -
 
 async fn coverage(Request { session, .. }: Request) -> Result<FolderCoverage> {
     session.limit("alert overview")?;
-    let now = session.alerts.engine.now_ms();
+    let alerts = session.alerts.clone();
     let read = session.read(move |reader, access| {
         require(access.can_see_setup(), needs::SETUP_READER)?;
-        FolderCoverage::read(reader, now)
+        FolderCoverage::read(reader, &alerts)
     });
     read.await
 }

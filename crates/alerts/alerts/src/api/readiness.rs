@@ -121,18 +121,24 @@ struct SentTest {
     alert_id: String,
 }
 
-async fn send(session: &Session, is_rehearsal: bool) -> Result<SentTest> {
+async fn send(session: &Session, is_rehearsal: bool, cut_off: Option<String>) -> Result<SentTest> {
     admit(session, Access::can_test_channels, needs::OFFICER_OR_ADMIN).await?;
     session.limit("alert")?;
-    Ok(SentTest { alert_id: session.alerts.send_test(session.actor(), is_rehearsal).await? })
+    Ok(SentTest { alert_id: session.alerts.send_test(session.actor(), is_rehearsal, cut_off).await? })
 }
 
 async fn send_test(Request { session, .. }: Request) -> Result<SentTest> {
-    send(&session, false).await
+    send(&session, false, None).await
 }
 
-async fn rehearse(Request { session, .. }: Request) -> Result<SentTest> {
-    send(&session, true).await
+#[derive(Deserialize, JsonSchema)]
+struct RehearsalQuery {
+    /// The server name of another site. Its people get the test through this site's gateways, as if the link were cut.
+    cut_off: Option<String>,
+}
+
+async fn rehearse(Request { session, query, .. }: Request<(), RehearsalQuery>) -> Result<SentTest> {
+    send(&session, true, query.cut_off).await
 }
 
 #[derive(Deserialize, JsonSchema)]

@@ -65,7 +65,7 @@ async fn list(Request { session, .. }: Request) -> Result<TemplateList> {
         let mut templates = reader.alert_templates(TEMPLATES_MAX)?;
         templates.retain(|(id, plan)| access.can_see_template(id, plan.severity));
         let template = |(id, plan): (String, Plan)| Template {
-            can_send: access.can_send(plan.severity, Some(&id)),
+            can_send: access.can_send(plan.severity, Some(&id)) && access.check_sites(&plan).is_ok(),
             id,
             plan,
         };

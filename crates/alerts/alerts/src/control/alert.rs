@@ -54,9 +54,9 @@ pub(super) async fn handle(engine: &Engine, request: AlertRequest) -> Result<Val
         }
         AlertRequest::End(closing) => close(engine, closing, Ending::Ended).await,
         AlertRequest::Withdraw(closing) => close(engine, closing, Ending::Withdrawn).await,
-        AlertRequest::Roles { name, sender, templates, officer, planner, auditor, .. } => {
+        AlertRequest::Roles { name, sender, templates, sites, officer, planner, auditor, .. } => {
             let user = user_id(engine.server_name(), &name)?;
-            let roles = Roles { sender, templates, officer, planner, auditor };
+            let roles = Roles { sender, templates, sites, officer, planner, auditor };
             crate::set_roles(engine, actor, user.to_string(), roles.clone()).await?;
             Ok(json!({ "user_id": user, "roles": roles }))
         }

@@ -98,7 +98,7 @@ impl<'a> DryRun<'a> {
         if let Some((_, known)) = self.audiences.iter().find(|(other, _)| other == audience) {
             return Ok(known.clone());
         }
-        let members = resolve_with_places(self.reader, audience, false, self.now)?.into_iter();
+        let members = resolve_with_places(self.reader, audience, self.now)?.into_iter();
         let members = members.map(|user| self.index_of(user)).collect::<Result<Vec<_>, _>>()?;
         self.audiences.push((audience.to_vec(), members.clone()));
         Ok(members)

@@ -27,6 +27,10 @@ pub enum RehearsalCommand {
         /// Wait at most this long for text messages and calls before printing the report.
         #[arg(long, value_name = "SECONDS", default_value_t = 60)]
         wait: u32,
+        /// Also alert the people of this other site, through this site's gateways, as if the link were cut.
+        #[arg(long, value_name = "SERVER")]
+        #[serde(default)]
+        cut_off: Option<String>,
     },
     /// List whom the last rehearsal has missed, and why.
     Report,
@@ -43,7 +47,7 @@ impl RehearsalCommand {
             )?)?)
         };
         let (mut report, start) = (ask(self)?, Instant::now());
-        while matches!(self, Self::Rehearse { wait } if report.reach.waiting > 0 && start.elapsed().as_secs() < u64::from(*wait))
+        while matches!(self, Self::Rehearse { wait, .. } if report.reach.waiting > 0 && start.elapsed().as_secs() < u64::from(*wait))
         {
             std::thread::sleep(Duration::from_secs(2));
             report = ask(&Self::Report)?;
@@ -54,8 +58,8 @@ impl RehearsalCommand {
 
 pub(crate) async fn respond(State(alerts): State<Alerts>, Json(command): Json<RehearsalCommand>) -> Response {
     let report = async {
-        if matches!(command, RehearsalCommand::Rehearse { .. }) {
-            alerts.send_test(Actor::command_line(), true).await?;
+        if let RehearsalCommand::Rehearse { cut_off, .. } = command {
+            alerts.send_test(Actor::command_line(), true, cut_off).await?;
         }
         let last = alerts.engine.clone().read(move |reader| Rehearsal::last(reader, &alerts)).await?;
         last.ok_or_else(|| Refusal::not_found("there was no rehearsal yet: run `alphorn outage rehearse`"))

@@ -1,21 +1,22 @@
 //! The endpoints with which another site alerts the people of this one.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use alphorn_alert_tables::{Alert, Recipient, outcome_at_level, prelude::*, recipient_handle};
 use alphorn_engine::ReadError;
 use alphorn_http::{
     App, Json, Path, Result,
-    federation::{Origin, SignedRequest, Site},
+    federation::{Origin, SignedRequest},
 };
 use alphorn_model::form::{check_line, check_range};
 use alphorn_model::{
-    Aggregate, Fact, Position, Refusal, ServerName, TimestampMs,
+    Aggregate, Fact, Position, Refusal, TimestampMs,
     alert::{Answer, AnswerWay, Closure, Ending, Plan, SITE_PREFIX, Target},
     fact::{Actor, AlertFact, AlertProgressFact, AuditAction},
-    feature_level::{FIFTH, FOURTH},
+    feature_level::{FIFTH, FOURTH, SIXTH},
+    place::is_place,
     site_alert::RemoteRecipient,
-    text::shorten,
     work_profile::PHONE,
 };
 use alphorn_store::Reader;
@@ -25,26 +26,28 @@ use axum::{
     routing::{get, post, put},
 };
 
-use super::{AlertState, BASE, Changes, PAGE_MAX};
+use super::feed::{self, Feed};
+use super::stand_in::addition;
+use super::{AlertState, BASE, Changes, PAGE_MAX, allowed_site, one_line};
 use crate::queries::Queries as _;
+use crate::visitors::{self, VISITORS_MAX};
 use crate::{
     access::officers,
     audience::{Audiences, FirstSteps, check_target},
     chaser::next_step,
     commands::{OPEN_ALERTS_MAX, audit, conflict, is_emergency},
     link::{ID_CHARS, short_hash},
-    people::{Person, profile_text},
+    people::{Person, is_colleague, profile_text},
     plan::{self, NOTE_CHARS_MAX, TARGETS_MAX},
     preview::{Audience, Preview},
     reach::Reach,
     service::Alerts,
+    site_names::site_of,
     updates::{self, UPDATES_MAX},
 };
 
 /// Most open alerts of one site, which speaks for many senders. Critical alerts are counted separately.
 const SITE_ALERTS_MAX: usize = 4 * OPEN_ALERTS_MAX;
-
-const NAME_CHARS_MAX: usize = 100;
 
 /// Returns the routes for other sites. Their reports rest on positions, which the emergency journal does not have.
 pub fn routes(mut alerts: Alerts) -> Router<App> {
@@ -53,14 +56,9 @@ pub fn routes(mut alerts: Alerts) -> Router<App> {
         .route(&format!("{BASE}/audiences"), get(audiences))
         .route(&format!("{BASE}/preview"), post(preview))
         .route(&format!("{BASE}/state/{{alert_id}}"), put(receive))
+        .route(feed::PATH, post(feed::respond))
+        .layer(Extension(Feed::new(&alerts)))
         .layer(Extension(alerts))
-}
-
-fn allowed_site(app: &App, origin: &ServerName) -> Result<Site, Refusal> {
-    let site = app.federation().and_then(|federation| federation.site(origin)).filter(|site| site.can_alert);
-    site.cloned().ok_or_else(|| {
-        Refusal::forbidden(format!("`accept_alerts` is not set for {origin} in its table of sites"))
-    })
 }
 
 /// Returns the audiences that this site does not know, such as a deleted group. They must not keep an alert from the others.
@@ -74,12 +72,13 @@ fn unknown_targets<'a>(
 
     for target in targets {
         let is_known = match target {
-            Target::Room(_) | Target::Place(_) | Target::Remote(_) => {
+            Target::Room(_) | Target::Remote(_) => {
                 return Err(Refusal::invalid_param("another site cannot choose this audience").into());
             }
             Target::Group(id) => reader.group(id)?.is_some(),
             Target::OnCall(id) => reader.rota(id)?.is_some(),
-            Target::Person(id) => reader.account(id)?.is_some(),
+            Target::Place(id) => reader.place(id)?.is_some_and(|stored| !stored.is_deleted),
+            Target::Person(id) => reader.account(id)?.is_some() || is_colleague(reader, id)?,
             _ => check_target(reader, "", target).map(|()| true)?,
         };
         if !is_known && !unknown.contains(target) {
@@ -91,9 +90,7 @@ fn unknown_targets<'a>(
 
 async fn audiences(State(app): State<App>, Origin(origin): Origin) -> Result<Json<Audiences>> {
     allowed_site(&app, &origin)?;
-    let mut audiences = app.engine().read(Audiences::read).await?;
-    audiences.places.clear();
-    Ok(Json(audiences))
+    Ok(Json(app.engine().read(Audiences::read).await?))
 }
 
 async fn preview(
@@ -102,9 +99,8 @@ async fn preview(
     request: SignedRequest,
 ) -> Result<Json<Preview>> {
     allowed_site(&app, &request.origin)?;
-    let mut audience: Audience = request.json(&app).await?;
-    audience.is_only_people = true;
-    check_range("the number of audiences", audience.audience.len(), 0..=TARGETS_MAX)?;
+    let audience: Audience = request.json(&app).await?;
+    check_range("the number of audiences", audience.audience.len(), 0..=TARGETS_MAX + VISITORS_MAX)?;
     let read = app.engine().read(move |reader| {
         let unknown = unknown_targets(reader, audience.audience.iter())?;
         let mut preview = Preview::of(reader, &alerts, &audience)?;
@@ -138,7 +134,10 @@ impl Mirror {
         }
         let duty_officer = officers(reader)?.into_iter().next().or(reader.administrator()?);
         let mut first = FirstSteps::resolve(reader, SITE_PREFIX, plan, self.now)?;
-        if first.is_empty() && !unknown.is_empty() {
+        // A sender with an older version does not alert visitors.
+        let has_visitors = !self.visitors(reader, &[self.now])?.is_empty();
+        first.has_sites = has_visitors && self.state.level >= SIXTH;
+        if first.is_empty() && (has_visitors || !unknown.is_empty()) {
             // Somebody here has to find out who was meant.
             first.people.extend(duty_officer.clone());
         }
@@ -165,6 +164,15 @@ impl Mirror {
         facts.extend(first.into_facts(reader)?);
         facts.extend([audit(action)]);
         Ok(facts)
+    }
+
+    /// Returns the people of other sites in the steps that were taken at these times.
+    fn visitors(&self, reader: &Reader<'_>, steps_at: &[TimestampMs]) -> Result<Vec<String>, ReadError> {
+        let mut all = BTreeSet::new();
+        for (step, at) in self.state.plan.steps.iter().zip(steps_at) {
+            all.extend(visitors::resolve(reader, &step.audience, *at)?);
+        }
+        Ok(all.into_iter().take(VISITORS_MAX).collect())
     }
 
     fn action(&self, name: &str) -> AuditAction {
@@ -202,6 +210,7 @@ impl Mirror {
                 vec![Fact::Alert(AlertFact::Closed(closure)), audit(self.action(name))]
             }
             _ if !alert.is_open(self.now) => Vec::new(),
+            _ if let Some(added) = addition(reader, &alert, &self.state.visitors)? => vec![added],
             _ if !news.is_empty() && reader.feature_level()? >= FIFTH => news,
             _ if progress.filled != alert.filled_at_origin => vec![self.origin_fact(progress.filled)],
             _ if alert.steps_at.len() < progress.steps.min(alert.plan.steps.len()) && !alert.filled => {
@@ -220,7 +229,14 @@ impl Mirror {
                 recipient.last_answer_at < Some(at) && recipient.choice() != answer.choice
             };
             if reader.recipient(&self.id, user)?.is_some_and(is_news) {
-                let answer = Answer { at, way: AnswerWay::Officer, ..answer.clone() };
+                // Without an officer's name, the person has answered a message that the other site has sent.
+                let is_own = answer.by.is_none()
+                    && matches!(answer.way, AnswerWay::Link | AnswerWay::Sms | AnswerWay::Voice);
+                let answer = Answer {
+                    at,
+                    way: if is_own { answer.way } else { AnswerWay::Officer },
+                    ..answer.clone()
+                };
                 facts.push(AlertProgressFact::Answered {
                     alert: self.id.clone(),
                     user: user.clone(),
@@ -245,8 +261,12 @@ impl Mirror {
         let cursor = changed.last().map(|(position, last)| {
             format!("{prefix}{} {}", position.0, recipient_handle(&alert.id, &last.user))
         });
-        let is_complete = changed.len() < PAGE_MAX;
-        let mut recipients: Vec<_> = changed.into_iter().map(|(_, recipient)| recipient).collect();
+        let is_last_page = changed.len() < PAGE_MAX;
+        // Places ring, but only the board of their own site shows them.
+        let mut recipients = Vec::from_iter(
+            changed.into_iter().map(|(_, recipient)| recipient).filter(|one| !is_place(&one.user)),
+        );
+        let is_complete = is_last_page || recipients.is_empty();
         for (user, _) in &self.state.relayed {
             recipients.extend(reader.recipient(&alert.id, user)?);
         }
@@ -257,6 +277,7 @@ impl Mirror {
                 .collect::<Result<_, _>>()?,
             cursor: cursor.unwrap_or_else(|| self.state.cursor.clone()),
             unknown: unknown_targets(reader, plan::targets(&self.state.plan))?,
+            visitors: self.visitors(reader, &alert.steps_at)?,
             takes_updates: reader.feature_level()? >= FIFTH,
             is_complete,
             is_closed: alert.closure.is_some_and(|closure| closure.ending != Ending::Expired),
@@ -305,14 +326,11 @@ async fn receive(
     Path(id): Path<String>,
     request: SignedRequest,
 ) -> Result<Json<Changes>> {
-    let (site, state) = (allowed_site(&app, &request.origin)?, request.json::<AlertState>(&app).await?);
+    let (site, mut state) = (allowed_site(&app, &request.origin)?, request.json::<AlertState>(&app).await?);
     check(&state)?;
+    state.visitors.retain(|user| site_of(user) == app.engine().server_name().as_str());
     let (engine, sender) = (app.engine(), format!("{SITE_PREFIX}{}", site.server));
-    let sender_name = format!(
-        "{} ({})",
-        shorten(&state.sender_name.replace(char::is_control, " "), NAME_CHARS_MAX),
-        site.name
-    );
+    let sender_name = format!("{} ({})", one_line(&state.sender_name), site.name);
     let mirror = Arc::new(Mirror {
         id: short_hash(&format!("{sender} {id}"), ID_CHARS),
         sender,
@@ -321,10 +339,13 @@ async fn receive(
         now: engine.now_ms(),
     });
     engine.read_barrier().await?;
-    let shared = Arc::clone(&mirror);
-    alerts.record(engine.read(move |reader| shared.relayed_answers(reader)).await?).await?;
+    let record_relayed = async || {
+        let shared = Arc::clone(&mirror);
+        alerts.record(engine.read(move |reader| shared.relayed_answers(reader)).await?).await
+    };
+    record_relayed().await?;
     // Each step depends on the recipients of the previous one, and so has a record of its own.
-    for _ in 0..mirror.state.plan.steps.len() + 3 {
+    for _ in 0..mirror.state.plan.steps.len() + 4 {
         let shared = Arc::clone(&mirror);
         let decision = engine.decide(Aggregate::Alert(mirror.id.clone()), move |reader| {
             let facts = shared.next_facts(reader)?;
@@ -334,6 +355,8 @@ async fn receive(
         if decision.await? {
             break;
         }
+        // People who have answered the other site during a cut have only now become recipients here.
+        record_relayed().await?;
     }
     Ok(Json(engine.read(move |reader| mirror.changes(reader, &alerts.reach(reader)?)).await?))
 }

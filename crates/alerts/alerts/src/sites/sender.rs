@@ -8,7 +8,7 @@ use alphorn_engine::ReadError;
 use alphorn_http::federation::FederationRequest;
 use alphorn_model::{
     Refusal, TimestampMs, UserId,
-    alert::{Answer, Plan, Step},
+    alert::{Answer, Plan, Step, Target},
     fact::AlertProgressFact,
     feature_level::SIXTH,
     site_alert::{RemoteRecipient, SiteProblem, SiteReport},
@@ -18,7 +18,11 @@ use alphorn_store::Reader;
 use alphorn_worker::{Backoff, NextRound, Worker, clock};
 use tokio::task::JoinSet;
 
-use super::{AlertState, BASE, Changes, Failure, PAGE_MAX, ask, name_of, progress, targets_at};
+use super::stand_in::{add_visitors, stand_in};
+use super::{
+    AlertState, BASE, Changes, Failure, NAME_CHARS_MAX, PAGE_MAX, ask, department_at, one_line, progress,
+    targets_at,
+};
 use crate::queries::sites::SiteQueries as _;
 use crate::{
     audience::RECIPIENTS_MAX,
@@ -41,7 +45,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(3);
 /// How long after the end of an alert its sites are still tried.
 const AFTERMATH_MS: TimestampMs = 7 * 24 * 3_600_000;
 
-const NAME_CHARS_MAX: usize = 100;
+const REHEARSED: &str = "this rehearsal acts as if the link were cut";
 
 /// Runs until the future is dropped.
 pub(crate) async fn run(alerts: &Alerts) {
@@ -100,7 +104,18 @@ fn state_for(
     now: TimestampMs,
 ) -> Result<AlertState, ReadError> {
     let step = |step: &Step| Step { audience: targets_at(&step.audience, &link.site), ..step.clone() };
-    let steps = alert.plan.steps.iter().skip(link.first_step).map(step).collect();
+    let mut steps: Vec<Step> = alert.plan.steps.iter().skip(link.first_step).map(step).collect();
+    // The first step needs an audience.
+    if let Some(first) = steps.first_mut().filter(|first| first.audience.is_empty()) {
+        first.audience.extend(link.visitors.first().cloned().map(Target::Person));
+    }
+
+    let mut visitors = Vec::new();
+    for user in &link.visitors {
+        let details = reader.recipient(&alert.id, user)?.and_then(|recipient| recipient.remote);
+        visitors.extend(details.is_some_and(|details| details.is_unconfirmed).then(|| user.clone()));
+    }
+
     let mut relayed = Vec::new();
     for user in link.relayed.iter().take(PAGE_MAX) {
         let Some(recipient) = reader.recipient(&alert.id, user)? else { continue };
@@ -119,6 +134,7 @@ fn state_for(
         note: alert.closure.as_ref().map(|closure| closure.note.clone()).unwrap_or_default(),
         relayed,
         cursor: link.cursor.clone(),
+        visitors,
     })
 }
 
@@ -131,19 +147,27 @@ async fn exchange(alerts: &Alerts, id: &str, site: &str) -> Result<Round, Refusa
         Ok(Some((state_for(reader, &alert, &link, now)?, alert, link)))
     });
     let Some((mut state, alert, link)) = read.await? else { return Ok(Round::Finished) };
-    let response =
-        ask(alerts, site, FederationRequest::put(format!("{BASE}/state/{id}"), &state), TIMEOUT).await;
+    let response = match alert.cut_off.as_deref() == Some(site) {
+        true => Err((SiteProblem::Unreachable, REHEARSED.to_owned())),
+        false => {
+            ask(alerts, site, FederationRequest::put(format!("{BASE}/state/{id}"), &state), TIMEOUT).await
+        }
+    };
     let changes = match response {
         Ok(changes) => checked(alerts, &alert, site, changes).await?,
         Err(failure) => Err(failure),
     };
-    let Changes { recipients, cursor, is_complete, is_closed, takes_updates, unknown: named } = match changes
-    {
-        Ok(changes) => changes,
-        Err(failure) => {
-            return record_failure(alerts, &alert, &link, failure).await.map(|()| Round::Unchanged);
-        }
-    };
+    let Changes { recipients, cursor, is_complete, is_closed, takes_updates, unknown: named, visitors } =
+        match changes {
+            Ok(changes) => changes,
+            Err(failure) => {
+                stand_in(alerts, &alert, &link, failure.0).await?;
+                return record_failure(alerts, &alert, &link, failure).await.map(|()| Round::Unchanged);
+            }
+        };
+    // Before the report, which could make the alert complete without them.
+    add_visitors(alerts, id, visitors).await?;
+
     // A site can name only what it was sent.
     let can_store = state.level >= SIXTH;
     let sent = crate::plan::targets(&state.plan);
@@ -200,16 +224,15 @@ async fn checked(
     {
         return Ok(Err((SiteProblem::Refused, "the site has sent an invalid report".to_owned())));
     }
-    let (site_name, now) = (name_of(alerts, site), alerts.engine.now_ms());
-    let line = |text: &str, chars_max| shorten(&text.replace(char::is_control, " "), chars_max);
+    let (site_name, now) = (alerts.name_of_site(site), alerts.engine.now_ms());
     for recipient in &mut changes.recipients {
-        recipient.name = line(&recipient.name, NAME_CHARS_MAX);
-        recipient.department = match line(&recipient.department, NAME_CHARS_MAX) {
-            department if department.is_empty() => site_name.clone(),
-            department => format!("{site_name} · {department}"),
-        };
-        recipient.phone = recipient.phone.as_deref().map(|phone| line(phone, NAME_CHARS_MAX));
-        recipient.remark = recipient.remark.as_deref().map(|remark| line(remark, NOTE_CHARS_MAX));
+        recipient.name = one_line(&recipient.name);
+        recipient.department = department_at(&site_name, &recipient.department);
+        recipient.phone = recipient.phone.as_deref().map(one_line);
+        recipient.remark = recipient
+            .remark
+            .as_deref()
+            .map(|remark| shorten(&remark.replace(char::is_control, " "), NOTE_CHARS_MAX));
         if let Some(answer) = &mut recipient.answer {
             answer.at = answer.at.min(now).max(alert.raised_at);
             answer.by = answer.by.take().filter(|by| UserId::parse(by).is_ok());
@@ -242,6 +265,7 @@ async fn record_failure(
     // A site that has refused an alert has nothing to end.
     let is_over = |at: TimestampMs| {
         now > at.saturating_add(AFTERMATH_MS)
+            || alert.cut_off.as_ref() == Some(&link.site)
             || (problem != SiteProblem::Unreachable && link.confirmed.is_none())
     };
     let is_final = alert.closure.as_ref().is_some_and(|closure| is_over(closure.at));
@@ -263,11 +287,13 @@ async fn record_failure(
         is_final,
     };
     alerts.record(vec![fact]).await?;
-    if !is_final && alerts.read(move |reader| is_active(reader, &officer)).await? {
+    if !is_final && alert.cut_off.is_none() && alerts.read(move |reader| is_active(reader, &officer)).await? {
         let (texts, own) = (Texts::of(alert.plan.language), DeliveryTexts::of(alert.plan.language));
         let title = headline(alert, severity_label(texts, alert.plan.severity));
-        let text =
-            format!("{}\n{title}\n{detail}", texts.labelled(own.site_failing, &name_of(alerts, &link.site)));
+        let text = format!(
+            "{}\n{title}\n{detail}",
+            texts.labelled(own.site_failing, &alerts.name_of_site(&link.site))
+        );
         alerts.tell(alert.duty_officer(), &format!("site {} {}", alert.id, link.site), &text).await?;
     }
     Ok(())

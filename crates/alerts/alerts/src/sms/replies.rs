@@ -110,10 +110,16 @@ struct Addressee {
     is_sender: bool,
 }
 
+const fn is_alerted_from_here(recipient: &Recipient) -> bool {
+    recipient.remote.is_none() || recipient.is_alerted_here
+}
+
 fn has_number(reader: &Reader<'_>, settings: &Settings, user: &str, number: &str) -> Result<bool, ReadError> {
-    let is_own = numbers(reader, user)?
-        .any(|own| phone::parse(&own, settings.country_code).is_ok_and(|own| own == number));
-    Ok(is_own && is_active(reader, user)?)
+    let is_it = |own: String| phone::parse(&own, settings.country_code).is_ok_and(|own| own == number);
+    Ok(match settings.copies.person(user) {
+        Some(copied) => copied.mobile.into_iter().chain(copied.phone).any(is_it),
+        None => numbers(reader, user)?.any(is_it) && is_active(reader, user)?,
+    })
 }
 
 /// Returns the recipients whose codes a reply contains. Those of other people count only if the sender has none in it.
@@ -132,7 +138,7 @@ fn by_codes(
         {
             if settings.link_key.reply_code(&alert, &user) == code
                 && let Some((alert, recipient)) = reader.alert(&alert)?.zip(reader.recipient(&alert, &user)?)
-                && recipient.remote.is_none()
+                && is_alerted_from_here(&recipient)
             {
                 found.push(Addressee {
                     alert: reader.translate(alert, &user)?,
@@ -155,12 +161,14 @@ fn by_number(
     now: TimestampMs,
 ) -> Result<Option<Addressee>, ReadError> {
     let mut found = Vec::new();
-    for user in reader.people_with_similar_number(from, SENDERS_MAX)? {
+    let copied = settings.copies.people_with_similar_number(from).into_iter().take(SENDERS_MAX);
+    for user in reader.people_with_similar_number(from, SENDERS_MAX)?.into_iter().chain(copied) {
         if has_number(reader, settings, &user, from)? {
             for alert in reader.recent_alerts_to(&user, ALERTS_MAX)? {
                 let end = alert.closure.as_ref().map_or(alert.expires_at(), |closure| closure.at);
-                let recipient =
-                    reader.recipient(&alert.id, &user)?.filter(|_| now < end.saturating_add(AFTERMATH_MS));
+                let recipient = reader.recipient(&alert.id, &user)?.filter(|recipient| {
+                    is_alerted_from_here(recipient) && now < end.saturating_add(AFTERMATH_MS)
+                });
                 let alert = reader.translate(alert, &user)?;
                 found.extend(recipient.map(|recipient| Addressee { alert, recipient, is_sender: true }));
             }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use alphorn_alerts::{
-    people::{Person, is_active},
+    people::{Person, is_colleague},
     queries::rotas::RotaQueries as _,
     schedule::{Shift, Zone, clip, final_shifts, layer_shifts},
 };
@@ -100,7 +100,7 @@ fn gaps(
         .map(|change| change.period)
         .collect();
     for own in shifts.chunk_by(|one, next| one.people == next.people) {
-        if is_active(reader, &own[0].people[0])? {
+        if is_colleague(reader, &own[0].people[0])? {
             covered.extend(own.iter().map(|shift| shift.period).filter(|period| period.start < ahead.end));
         }
     }
@@ -121,7 +121,7 @@ fn tonight(
 ) -> Result<Tonight, ReadError> {
     let day = Period { start: now, end: now + DAY_MS };
     let overrides = reader.rota_overrides(id, day)?;
-    let with = |imported| final_shifts(rota, imported, &overrides, day, |user| is_active(reader, user));
+    let with = |imported| final_shifts(rota, imported, &overrides, day, |user| is_colleague(reader, user));
     let after = after.iter().filter(|shift| shift.period.start < day.end && shift.period.end > day.start);
     Ok(Tonight { before: with(reader.roster_shifts(id, day)?)?, after: with(after.cloned().collect())? })
 }

@@ -75,6 +75,12 @@ fn overrides_for(
             return Err(Refusal::invalid_param("only members of the rota can take over a shift").into());
         }
         check_person(reader, &half.person)?;
+        if reader.account(&half.person)?.is_none() {
+            return Err(Refusal::invalid_param(
+                "a colleague of another site cannot answer here: ask a planner for an override",
+            )
+            .into());
+        }
         let period = clip(half.period, ahead(now)).ok_or_else(|| conflict("the shift is over"))?;
         let shifts = shifts(reader, stored, period)?;
         if periods_of(&shifts, half.replaces.as_deref().unwrap_or_default()) != [period] {

@@ -6,7 +6,7 @@ use alphorn_alert_tables::{StoredRota, prelude::*};
 use alphorn_alerts::{
     access::{needs, require},
     duty::{NEXT_HANDOVER_MS, on_duty, shifts},
-    people::{Person, is_active},
+    people::{Person, is_colleague},
     principal::{Context, Principal},
     queries::rotas::RotaQueries as _,
     schedule::{Shift, Zone, clip, days_from, layer_shifts, parse_day},
@@ -202,7 +202,7 @@ fn schedule_of(
     let (mut names, mut inactive) = (BTreeMap::new(), Vec::new());
     let mut without_keys = Vec::new();
     for user in people.iter().copied() {
-        if !is_active(reader, user)? {
+        if !is_colleague(reader, user)? {
             inactive.push(user.clone());
         } else if stored.rota.chats.is_some() && reader.cross_signing_key(user, "master")?.is_none() {
             without_keys.push(user.clone());

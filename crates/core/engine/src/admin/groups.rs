@@ -3,6 +3,7 @@
 use alphorn_model::{
     Aggregate, ErrorCode, Fact, OwnedRoomId, OwnedUserId, Refusal, RoomVersionId,
     fact::{AuditAction, GroupFact},
+    feature_level::SIXTH,
     secret,
 };
 use alphorn_store::{Group, Reader};
@@ -97,7 +98,7 @@ impl Admin {
         .await
     }
 
-    /// Adds people to a group, and removes others.
+    /// Adds people to a group, and removes others. People of other sites get its alerts, but do not join its rooms.
     ///
     /// # Errors
     /// `M_NOT_FOUND` for an unknown group or account, `M_USER_DEACTIVATED`, `M_INVALID_PARAM` for too many people, or that
@@ -123,8 +124,9 @@ impl Admin {
             let found = find_group(reader, &group)?;
             let (mut added, mut removed) = (Vec::new(), Vec::new());
             for user in &add {
-                let account = find_active_account(reader, user.as_str())?;
-                if account.guest {
+                let is_visitor =
+                    reader.site_person(user.as_str())?.is_some() && reader.feature_level()? >= SIXTH;
+                if !is_visitor && find_active_account(reader, user.as_str())?.guest {
                     return Err(Refusal::invalid_param("guests cannot belong to a group").into());
                 }
                 if !added.contains(user) && !reader.is_in_group(&group, user.as_str())? {

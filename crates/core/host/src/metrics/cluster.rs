@@ -65,6 +65,7 @@ mod tests {
     #[test]
     fn nodes_have_their_own_series() {
         let node = NodeStatus {
+            site_addresses: Vec::new(),
             node: 2,
             url: None,
             ready: false,

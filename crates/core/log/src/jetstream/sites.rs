@@ -1,6 +1,8 @@
 //! Standby sites: mirroring the log, promotion, and records that were lost in a failover.
 
+pub(super) mod losses;
 mod mirror;
+mod sealing;
 
 use std::{fmt, time::Duration};
 
@@ -14,6 +16,8 @@ use async_nats::{
 use bytes::Bytes;
 use tokio::time::Instant;
 
+use self::sealing::seal;
+pub(super) use self::sealing::seal_previous_log;
 use super::{
     Cluster, ClusterError, Names,
     authentication::Claim,
@@ -75,37 +79,6 @@ impl fmt::Display for RemoteStream {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}@{}", self.stream, self.domain)
     }
-}
-
-/// Seals a log, so that nothing can be written to it any more. Returns false if it was already sealed.
-pub(super) async fn seal(client: &Client, remote: &RemoteStream) -> Result<bool, String> {
-    let info = remote.info(client).await?;
-    if info.config.sealed {
-        return Ok(false);
-    }
-    // NATS changes these settings when it seals a stream. Without them, it refuses the second of two simultaneous requests.
-    let config =
-        Config { sealed: true, deny_delete: true, deny_purge: true, allow_rollup: false, ..info.config };
-    let sealed = tokio::time::timeout(RESPONSE_TIMEOUT, remote.context(client).update_stream(config)).await;
-    sealed.map_err(|_| "it does not respond".to_owned())?.map_err(|error| error.to_string())?;
-    Ok(true)
-}
-
-/// Seals the log that preceded a log with `epoch_count` epochs. Logs that mirror or continue the newer one are not
-/// changed.
-pub(super) async fn seal_previous_log(
-    client: &Client,
-    remote: &RemoteStream,
-    epoch_count: usize,
-) -> Result<bool, String> {
-    let config = remote.info(client).await?.config;
-    if config.mirror.is_some()
-        || config.metadata.contains_key(PROMOTING)
-        || epochs(&config.metadata).len() >= epoch_count
-    {
-        return Ok(false);
-    }
-    seal(client, remote).await
 }
 
 /// The result of a promotion.
@@ -392,6 +365,20 @@ impl Cluster {
             facts: vec![Fact::Log(fact)],
         };
         self.append(&record, last, None).await
+    }
+
+    /// Returns whether the site from which this one was promoted responds. `None` if no such site has records to offer.
+    ///
+    /// # Errors
+    /// When this site's broker does not respond.
+    pub async fn previous_site_responds(&self) -> Result<Option<bool>, ClusterError> {
+        let metadata = self.own_log().await?.config.metadata;
+        let Some(previous) = metadata.get(PREVIOUS).and_then(|text| RemoteStream::parse(text)) else {
+            return Ok(None);
+        };
+        let Ok(Info { config, .. }) = previous.info(self.client()).await else { return Ok(Some(false)) };
+        Ok((config.mirror.is_none() && epochs(&config.metadata).len() < epochs(&metadata).len())
+            .then_some(true))
     }
 
     /// Reads the records of the previous site's log that were not replicated to this one. Its log is sealed first if

@@ -259,6 +259,7 @@ pub const DECLARATIONS: &[Declaration] = &[
     // --- alerts
     about("sender", "alert.raised", Alerts).shows("plan/title plan/text plan/severity drill"),
     about("added/*/user", "alert.step_taken", Alerts),
+    about("added/*/user", "alert.recipients_added", Alerts),
     about("user", "alert.taken_over", Alerts),
     impersonal("alert.shortfall_reported"),
     about("by", "alert.closed", Alerts).shows("ending note"),
@@ -277,6 +278,7 @@ pub const DECLARATIONS: &[Declaration] = &[
     impersonal("alert_progress.text_delivered"),
     about("user", "alert_progress.called_back", Alerts).shows("alert"),
     about("recipients/*/user", "alert_progress.site_reported", Alerts).shows("alert site"),
+    about("people/*/user", "alert_progress.stood_in", Alerts).shows("alert site"),
     impersonal("alert_progress.site_failed"),
     about("users/*", "alert_progress.help_alerted", Alerts).shows("alert"),
     impersonal("alert_progress.replies_processed"),

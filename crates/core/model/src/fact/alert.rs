@@ -9,7 +9,7 @@ use crate::{
     },
     folder::{FolderCopy, FolderItem},
     place::Place,
-    site_alert::{SiteProblem, SiteReport},
+    site_alert::{SiteProblem, SiteReport, StandIn},
 };
 
 /// A person who becomes a recipient.
@@ -60,6 +60,11 @@ pub enum AlertFact {
         /// The people who were not recipients before.
         added: Vec<NewRecipient>,
     },
+    /// People who belong to a step that was taken already become recipients. Another site has named them.
+    RecipientsAdded {
+        /// The people.
+        added: Vec<NewRecipient>,
+    },
     /// The duty officer is notified, because answers are missing.
     ShortfallReported {},
     /// The alert is over.
@@ -80,6 +85,9 @@ pub enum AlertFact {
     InternetExcluded {
         /// The ids of the providers and push gateways that work without it.
         inside: Vec<String>,
+        /// The server name of a site that counts as cut off, too.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        cut_off: Option<String>,
     },
     /// The server's clock has jumped, so the lifetime begins again.
     ClockChanged {},
@@ -194,6 +202,8 @@ pub enum AlertProgressFact {
     },
     /// Another site has confirmed the state of an alert, and has reported on its recipients.
     SiteReported(Box<SiteReport>),
+    /// Another site is not reached, so this one alerts its people.
+    StoodIn(Box<StandIn>),
     /// An exchange with another site about an alert has failed.
     SiteFailed {
         /// The id of the alert.

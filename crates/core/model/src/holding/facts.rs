@@ -153,6 +153,7 @@ const fn of_alert(fact: &fact::AlertFact) -> Affected<'_> {
         | F::Raised { .. }
         | F::ShortfallReported { .. }
         | F::StepTaken { .. }
+        | F::RecipientsAdded { .. }
         | F::TakenOver { .. }
         | F::Updated { .. }
         | F::WordsRecorded { .. } => Affected::NOTHING,
@@ -175,6 +176,7 @@ const fn of_alert_progress(fact: &fact::AlertProgressFact) -> Affected<'_> {
         | F::ReplyNoted { .. }
         | F::SiteFailed { .. }
         | F::SiteReported { .. }
+        | F::StoodIn { .. }
         | F::SoundReported { .. }
         | F::TextDelivered { .. }
         | F::TextLost { .. } => Affected::NOTHING,

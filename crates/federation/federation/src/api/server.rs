@@ -19,7 +19,7 @@ use http::{header, request::Parts};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use crate::{keys::document, probe::PING_PATH, settings::Mode, transport::Transport};
+use crate::{keys::document, organisation::joining, probe::PING_PATH, settings::Mode, transport::Transport};
 
 /// The most servers in one query to this notary.
 const SERVERS_MAX: usize = 100;
@@ -29,7 +29,9 @@ pub(super) fn routes(transport: Arc<Transport>) -> Router<App> {
         .route("/.well-known/matrix/server", get(well_known))
         .route("/_matrix/federation/v1/version", get(version))
         .route(crate::labels::PATH, get(labels))
-        .route(PING_PATH, get(async |_: Origin| empty_object()))
+        .route(PING_PATH, get(ping))
+        .route(crate::greetings::PATH, post(crate::greetings::respond))
+        .route(joining::PATH, post(joining::admit))
         .route(document::PATH, get(own_keys))
         .route("/_matrix/key/v2/query", post(query_servers))
         .route("/_matrix/key/v2/query/{server}", get(query_server))
@@ -44,6 +46,14 @@ async fn well_known(Extension(transport): Extension<Arc<Transport>>) -> Result {
     let delegation = transport.client.settings.delegation.as_ref();
     let delegation = delegation.ok_or_else(|| Refusal::not_found("no public address is configured"))?;
     JsonResponse::from_value(&json!({ "m.server": delegation }))
+}
+
+/// A standby site takes no events, so the other site has to look for the active one.
+async fn ping(Extension(transport): Extension<Arc<Transport>>, _: Origin) -> Result {
+    if transport.witness.is_standby() {
+        return Err(Refusal::writes_unavailable("only its standby site responds").into());
+    }
+    empty_object()
 }
 
 async fn labels(Extension(transport): Extension<Arc<Transport>>, Origin(origin): Origin) -> Result {

@@ -68,6 +68,10 @@ pub struct SiteStatus {
     last_error: Option<String>,
     /// How far the site's clock is ahead, in milliseconds. More than 30 seconds in either direction is a problem.
     clock_skew_ms: Option<i64>,
+    /// Whether the site has last said that it reaches this one. Only sites of the organisation say that.
+    reaches_this_site: Option<bool>,
+    /// Why this site would not reach the other after a promotion there.
+    standby_error: Option<String>,
     backlog: Backlog,
     differences: Vec<Difference>,
 }
@@ -155,6 +159,8 @@ pub async fn site_statuses(
             last_response_at: health.last_response_at,
             last_error: health.problem.or(health.last_error),
             clock_skew_ms: health.clock_skew_ms,
+            reaches_this_site: health.reaches_us,
+            standby_error: health.standby_problem,
             backlog: operations.backlog(server).await?,
             differences: operations.differences(server),
         });

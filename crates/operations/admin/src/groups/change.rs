@@ -78,8 +78,8 @@ pub(super) struct MemberChanges {
 }
 
 pub(super) async fn members(call: AdminRequest<String, Empty, MemberChanges>) -> Result<Json<GroupDetails>> {
-    let users =
-        |names: &[String]| names.iter().map(|name| local_user(&call.app, name)).collect::<Result<_>>();
+    let user = |name: &String| OwnedUserId::try_from(name.as_str()).or_else(|_| local_user(&call.app, name));
+    let users = |names: &[String]| names.iter().map(user).collect::<Result<_>>();
     let (add, remove): (Vec<OwnedUserId>, _) = (users(&call.body.add)?, users(&call.body.remove)?);
     call.admin(&call.body.reason)?.change_group_members(call.path.clone(), add, remove).await?;
     find(&call.app, call.path).await

@@ -151,9 +151,10 @@ pub(super) async fn members(call: AdminRequest<String, Paging>) -> Result<Json<P
         let page = Page::cut(reader.group_members(&group, &from, limit + 1)?, limit, Clone::clone);
         let mut entries = Vec::new();
         for user in page.entries {
-            if let Some(account) = reader.account(&user)? {
-                entries.push(state_of(reader, account, now)?);
-            }
+            entries.push(match reader.account(&user)? {
+                Some(account) => state_of(reader, account, now)?,
+                None => PersonState::of_other_site(reader, user)?,
+            });
         }
         Ok(Page { entries, next: page.next })
     });

@@ -17,7 +17,7 @@ use crate::api::{AdminRequest, local_user};
 const ROOMS_COUNTED_MAX: u64 = 10_000;
 
 /// A person, as in lists.
-#[derive(Debug, Serialize, JsonSchema)]
+#[derive(Debug, Default, Serialize, JsonSchema)]
 #[schemars(rename = "Person")]
 pub(crate) struct PersonState {
     /// The user id.
@@ -161,6 +161,26 @@ struct PersonContact {
     medium: String,
     /// The address or phone number.
     address: String,
+}
+
+impl PersonState {
+    /// A member of a group whose account is at another site. One whom that site no longer lists counts as locked.
+    pub(crate) fn of_other_site(
+        reader: &Reader<'_>,
+        user_id: String,
+    ) -> std::result::Result<Self, ReadError> {
+        let profile = reader.site_person(&user_id)?.map(|person| person.profile);
+        let text = |key: &str| profile.as_ref()?.get(key).cloned();
+        Ok(Self {
+            display_name: text("displayname"),
+            avatar_url: text("avatar_url"),
+            department: text(DEPARTMENT),
+            locked: profile.is_none(),
+            has_password: true,
+            user_id,
+            ..Self::default()
+        })
+    }
 }
 
 /// Returns the information that lists show about an account.

@@ -252,7 +252,7 @@ fn fixed_names(config: &Config, name: &ServerName, host_name: &str) -> BTreeSet<
     names.insert(name.host().trim_matches(['[', ']']).to_owned());
     names.insert(host_name.to_owned());
     names.extend(config.tls.extra_names.iter().chain(&config.tls.acme.extra_names).cloned());
-    names.extend(config.cluster.node_url.as_deref().and_then(domain_of).filter(|_| config.tls.acme.enabled));
+    names.extend(config.cluster.node_url.as_deref().and_then(domain_of));
     let public = config.public_base_url.as_ref().and_then(|url| url.parse::<http::Uri>().ok());
     names.extend(public.and_then(|uri| uri.host().map(|host| host.trim_matches(['[', ']']).to_owned())));
     let addresses =

@@ -90,8 +90,15 @@ pub async fn refusal_at(config: &Config, url: &str) -> Option<String> {
     let Ok(answer) = crate::reach::get(url, "/readable").await else {
         return Some("nobody answers there".to_owned());
     };
-    let finding = url.starts_with("https").then(|| judge(config, url, &answer.certificates));
-    finding.filter(Finding::is_open).map(|finding| finding.found)
+    // After a promotion or a change in DNS, the public address leads there too. With ACME, each name has its own certificate.
+    let public = config.public_base_url.as_deref().filter(|_| !config.tls.acme.enabled);
+    let urls = [url]
+        .into_iter()
+        .chain(public)
+        .filter(|other| url.starts_with("https") && other.starts_with("https"));
+    urls.map(|url| judge(config, url, &answer.certificates))
+        .find(Finding::is_open)
+        .map(|finding| finding.found)
 }
 
 /// Says how long the presented certificate lasts if nothing can renew it.

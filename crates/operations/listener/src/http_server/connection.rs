@@ -17,7 +17,6 @@ use hyper::server::conn::{http1, http2};
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::TcpStream;
 use tokio_rustls::TlsAcceptor;
 use tower::Service as _;
 
@@ -26,7 +25,7 @@ use crate::http_server::body::{IdleTimeoutBody, TrackedBody, discard_body};
 use crate::http_server::connection_slot::{Activity, ConnectionSlot};
 use crate::http_server::parking::{ParkedRequest, Parking, Placeholder, ResponseFuture};
 use crate::http_server::stream::IdleTimeoutStream;
-use crate::http_server::{HttpServer, headers, turn};
+use crate::http_server::{HttpServer, Stream, headers, turn};
 
 /// Maximum size of request headers. Access tokens, filters in queries and cookies of proxies are much shorter.
 const HEADERS_BYTES_MAX: usize = 64 * 1024;
@@ -39,7 +38,7 @@ const H2_PING_TIMEOUT: Duration = Duration::from_secs(20);
 /// Serves a connection until it ends, or must be closed to free its resources.
 pub(super) async fn serve(
     slot: Arc<ConnectionSlot>,
-    stream: TcpStream,
+    stream: impl Stream,
     peer: SocketAddr,
     tls: Option<TlsAcceptor>,
 ) {
@@ -53,14 +52,10 @@ pub(super) async fn serve(
 
 async fn serve_stream(
     slot: Arc<ConnectionSlot>,
-    stream: TcpStream,
+    stream: impl Stream,
     peer: SocketAddr,
     tls: Option<TlsAcceptor>,
 ) {
-    if let Err(error) = stream.set_nodelay(true) {
-        tracing::debug!(%error, "a connection was closed immediately");
-        return;
-    }
     // Everything that an idle connection does not need is boxed, because a future has the size of its largest state.
     let outcome = match tls {
         None => http1(slot, stream, peer, false).await,
@@ -77,7 +72,7 @@ async fn serve_stream(
 /// Completes the handshake, and returns the future that serves HTTP. `None` if the connection has ended.
 async fn accept_tls(
     slot: Arc<ConnectionSlot>,
-    stream: TcpStream,
+    stream: impl Stream,
     peer: SocketAddr,
     acceptor: TlsAcceptor,
 ) -> Option<BoxFuture<'static, hyper::Result<()>>> {

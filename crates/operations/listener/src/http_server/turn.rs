@@ -5,18 +5,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::io::AsyncBufReadExt as _;
-use tokio::net::TcpStream;
 use tokio_rustls::server::TlsStream;
 
+use crate::http_server::Stream;
 use crate::http_server::connection_slot::{Activity, ConnectionSlot};
 
 /// Serves the connection if it is TURN, whose first byte is 0. Returns it unread if it is HTTP.
-pub(super) async fn serve_or_return(
+pub(super) async fn serve_or_return<S: Stream>(
     slot: &Arc<ConnectionSlot>,
-    mut stream: TlsStream<TcpStream>,
+    mut stream: TlsStream<S>,
     peer: SocketAddr,
     first_byte_timeout: Duration,
-) -> Option<TlsStream<TcpStream>> {
+) -> Option<TlsStream<S>> {
     let Some(calls) = slot.server.calls.get() else { return Some(stream) };
     let serve = async {
         let start = tokio::time::timeout(first_byte_timeout, stream.fill_buf()).await.ok()?.ok()?;

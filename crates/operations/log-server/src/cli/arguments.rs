@@ -32,6 +32,9 @@ pub enum ClusterCommand {
         /// Address at which the other machines reach this one; by default, the one from which it reaches them.
         #[arg(long, value_name = "IP", requires = "machine")]
         address: Option<IpAddr>,
+        /// Wait until that machine connects to this one; for a token that was created with `--at`.
+        #[arg(long, requires = "machine")]
+        wait: bool,
     },
     /// Show cluster status.
     Status,
@@ -40,6 +43,14 @@ pub enum ClusterCommand {
         /// Let it become the first machine of a standby site with this name, instead of a machine of this site.
         #[arg(long, value_name = "NAME", value_parser = crate::site::parse_name)]
         standby: Option<String>,
+        /// Address of that machine. This site then connects to it, and needs no inbound port.
+        #[arg(long, value_name = "IP", requires = "standby")]
+        at: Option<IpAddr>,
+    },
+    /// Forget a standby site that is gone for good.
+    RemoveStandby {
+        /// Name of the site: see `alphorn cluster status`.
+        name: String,
     },
     /// Replace a machine that has failed permanently.
     ///

@@ -23,6 +23,7 @@ use crate::cli::status::{can_lose_one, machines_text};
 use crate::client::post;
 use crate::exchange::{JOIN, JoinRequest, SHARED_FILES, Welcome};
 use crate::files::LocalCluster;
+use crate::outward::post_when_dialled;
 use crate::site::{Site, domain};
 use crate::token::Token;
 use crate::{SITE_PORT, marks, process, state};
@@ -30,12 +31,21 @@ use crate::{SITE_PORT, marks, process, state};
 /// How long `join` waits for a large log to be copied. It continues afterwards.
 const COPY_TIMEOUT: Duration = Duration::from_secs(10 * 60);
 
+/// The machine that has created the token.
+#[derive(Clone, Copy)]
+pub(super) struct Entry<'a> {
+    pub(super) machine: IpAddr,
+    pub(super) token: &'a Token,
+    /// Whether it connects to this machine.
+    pub(super) waits: bool,
+}
+
 /// `alphorn cluster join`
 pub(super) async fn join(
     config: &Config,
     environment: &Environment,
     output: Output,
-    (machine, token): (IpAddr, &Token),
+    entry: Entry<'_>,
     address: Option<IpAddr>,
 ) -> anyhow::Result<()> {
     let data_dir = &config.data_dir;
@@ -49,7 +59,7 @@ pub(super) async fn join(
         data_dir.display()
     );
     let program = process::program(environment)?;
-    let address = address.map_or_else(|| address_towards(machine), Ok)?;
+    let address = address.map_or_else(|| address_towards(entry.machine), Ok)?;
     let services = Services::find();
     if is_interrupted {
         services.disable(services::LOG_SERVER)?;
@@ -58,7 +68,7 @@ pub(super) async fn join(
     check_address(address)?;
     services.stop(services::NODE)?;
     let joined = async {
-        let welcome = enter(config, (machine, token), address).await?;
+        let welcome = enter(config, entry, address).await?;
         match starts_site(&welcome.cluster) {
             Some(site) => Box::pin(start_site(config, services, program, &welcome, site)).await?,
             None => welcome.cluster.write(config)?,
@@ -111,10 +121,11 @@ async fn start_site(
     let mirror = async |node: &Config| {
         let cluster = Cluster::connect(settings(&node.cluster, &welcome.server_name)?).await?;
         cluster.create_standby(&site.parent, domain(&site.parent), 1, false).await.with_context(|| {
-            format!(
-                "this machine is unchanged: check that it reaches port {SITE_PORT} of the other site's machines, and join \
-                 with a new token"
-            )
+            let link = match site.dialled_at {
+                Some(_) => format!("the other site's machines reach its port {SITE_PORT}"),
+                None => format!("it reaches port {SITE_PORT} of the other site's machines"),
+            };
+            format!("this machine is unchanged: check that {link}, and join with a new token")
         })
     };
     found(config, services, program, &welcome.cluster, mirror).await.map(drop)
@@ -131,11 +142,8 @@ fn address_towards(machine: IpAddr) -> anyhow::Result<IpAddr> {
 }
 
 /// Asks a machine of the cluster for everything that this one needs.
-async fn enter(
-    config: &Config,
-    (machine, token): (IpAddr, &Token),
-    address: IpAddr,
-) -> anyhow::Result<Welcome> {
+async fn enter(config: &Config, entry: Entry<'_>, address: IpAddr) -> anyhow::Result<Welcome> {
+    let Entry { machine, token, waits } = entry;
     let data_dir = &config.data_dir;
     let _lock = DataDir::open_or_create(data_dir)?;
     let log_server = marks::create(data_dir)?;
@@ -147,11 +155,14 @@ async fn enter(
         log_server,
         server_name: config.server_name.clone(),
     };
-    let welcome = post(machine, token.authority, None, JOIN, &request).await;
+    let welcome = match waits {
+        true => post_when_dialled((machine, token.authority), JOIN, &request).await,
+        false => post(machine, token.authority, None, JOIN, &request).await.map_err(anyhow::Error::from),
+    };
     if welcome.is_err() {
         marks::delete(data_dir, &request.log_server)?;
     }
-    Ok(welcome?)
+    welcome
 }
 
 /// Stores the files that all machines share. No other file of this machine may be replaced.

@@ -115,7 +115,13 @@ async fn create_cluster(
 ) -> anyhow::Result<(NewLog, Credentials)> {
     drop(DataDir::open_or_create(&config.data_dir)?);
     let machines = Machines::first(address, marks::create(&config.data_dir)?);
-    let cluster = LocalCluster { node: 1, credentials: Credentials::new()?, machines, site: None };
+    let cluster = LocalCluster {
+        node: 1,
+        credentials: Credentials::new()?,
+        machines,
+        site: None,
+        dialled: crate::files::Dialled::new(),
+    };
     let fill = async |node: &Config| create_log(node, output, 1, History::Recent).await;
     Ok((found(config, services, program, &cluster, fill).await?, cluster.credentials))
 }
@@ -127,7 +133,12 @@ fn local(data_dir: &Path) -> anyhow::Result<LocalCluster> {
 }
 
 /// `alphorn cluster token`
-pub(super) async fn token(config: &Config, output: Output, standby: Option<&str>) -> anyhow::Result<()> {
+pub(super) async fn token(
+    config: &Config,
+    output: Output,
+    standby: Option<&str>,
+    at: Option<IpAddr>,
+) -> anyhow::Result<()> {
     let cluster = local(&config.data_dir)?;
     let authority = fingerprint(&cluster.credentials.authority_pem)?;
     let Some(name) = standby else {
@@ -135,23 +146,35 @@ pub(super) async fn token(config: &Config, output: Output, standby: Option<&str>
             &cluster,
             output,
             &Token::create(&config.data_dir, authority, None)?.to_string(),
-            "",
+            ("", ""),
         );
     };
     site::check_new(&state::connect(config, &cluster).await?, cluster.site.as_ref(), name).await?;
-    let token = Token::create_for_standby(&config.data_dir, authority, name)?.to_string();
+    let token = Token::create_for_standby(&config.data_dir, authority, name, at)?.to_string();
+    if let Some(at) = at {
+        let before = format!(
+            "The machine at {at} becomes the standby site {name}. This site's machines must reach its ports {SITE_PORT} and \
+             {MACHINE_PORT}.\n"
+        );
+        return print_token(&cluster, output, &token, (&before, " --wait"));
+    }
     let before = format!(
         "The new machine becomes the standby site {name}. It must reach the ports {SITE_PORT} and {MACHINE_PORT} of this \
          site's machines.\n"
     );
-    print_token(&cluster, output, &token, &before)
+    print_token(&cluster, output, &token, (&before, ""))
 }
 
-fn print_token(cluster: &LocalCluster, output: Output, token: &str, before: &str) -> anyhow::Result<()> {
+fn print_token(
+    cluster: &LocalCluster,
+    output: Output,
+    token: &str,
+    (before, options): (&str, &str),
+) -> anyhow::Result<()> {
     let own = cluster.own().context("this machine does not belong to the cluster any more")?;
     output.print(&json!({ "address": own.address, "token": token }), |_| {
         format!(
-            "{before}On the new machine, run this within an hour:\n  alphorn cluster join {} --token {token}\n",
+            "{before}On the new machine, run this within an hour:\n  alphorn cluster join {} --token {token}{options}\n",
             own.address
         )
     })
@@ -192,7 +215,7 @@ pub(super) async fn replace(config: &Config, output: Output, node: u32) -> anyho
         "Machine {node} is removed when its replacement has joined. The replacement can be the same machine with an empty \
          disk.\n"
     );
-    print_token(&current, output, &token, &before)
+    print_token(&current, output, &token, (&before, ""))
 }
 
 #[cfg(test)]

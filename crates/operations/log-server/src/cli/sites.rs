@@ -10,7 +10,7 @@ use alphorn_config::Config;
 use alphorn_host::backend::DATABASE;
 use alphorn_host::cluster::settings;
 use alphorn_host::output::Output;
-use alphorn_log::jetstream::{Cluster, LostRecord, Promotion};
+use alphorn_log::jetstream::{Cluster, Losses, LostRecord, Promotion};
 use alphorn_model::fact::RoomFact;
 use alphorn_model::{Aggregate, Clock as _, Fact, SystemClock};
 use alphorn_store::maintenance;
@@ -18,7 +18,7 @@ use anyhow::Context as _;
 use serde_json::{Value, json};
 
 use crate::files::LocalCluster;
-use crate::site;
+use crate::{outward, site, standby_sites};
 
 /// Most lost records that are printed. A file contains all of them.
 const DESCRIBED_MAX: usize = 1_000;
@@ -75,6 +75,22 @@ pub(super) async fn standby(
     })
 }
 
+pub(super) async fn remove_standby(config: &Config, output: Output, name: &str) -> anyhow::Result<()> {
+    let name = name.trim().to_lowercase();
+    let cluster = connect(config).await?;
+    let values = cluster.shared_values();
+
+    let was_heard = standby_sites::forget(config, &values, site::setting(&name)).await?;
+    let was_dialled = outward::set(&values, &name, None).await?;
+    anyhow::ensure!(
+        was_heard || was_dialled,
+        "there is no standby site {name}: see `alphorn cluster status`"
+    );
+    output.print(&json!({ "site": name }), |_| {
+        format!("The standby site {name} was removed. Its disks still have all data: erase them.\n")
+    })
+}
+
 pub(super) async fn promote(config: &Config, output: Output, other_is_gone: bool) -> anyhow::Result<()> {
     let cluster = connect(config).await?;
     let applied = maintenance::last_record_at(&config.data_dir.join(DATABASE)).unwrap_or(0);
@@ -120,6 +136,7 @@ pub(super) async fn lost(config: &Config, output: Output, to: Option<&Path>) -> 
     };
     let (mut described, mut count, mut aggregates) = (Vec::new(), 0_u64, BTreeSet::new());
     let mut failed = None;
+    let mut losses = Losses::default();
     let lost = cluster
         .read_lost_records(|record| {
             if let Some(file) = &mut file
@@ -132,6 +149,7 @@ pub(super) async fn lost(config: &Config, output: Output, to: Option<&Path>) -> 
                 return;
             }
             count += 1;
+            losses.add(&record.record);
             aggregates.insert(record.record.aggregate.key());
             if described.len() < DESCRIBED_MAX {
                 described.push(describe(&record));
@@ -146,6 +164,7 @@ pub(super) async fn lost(config: &Config, output: Output, to: Option<&Path>) -> 
     }
     let result = json!({
         "kept": lost.replicated, "last": lost.last, "records": count, "concerns": aggregates.len(), "described": described,
+        "losses": losses.lines(),
     });
     output.print(&result, |_| {
         let mut text = format!(
@@ -153,9 +172,10 @@ pub(super) async fn lost(config: &Config, output: Output, to: Option<&Path>) -> 
              replicated.\n",
             lost.last, lost.replicated
         );
-        for one in &described {
-            text.push_str(&format!("  {one}\n"));
+        for line in losses.lines() {
+            text.push_str(&format!("  {line}\n"));
         }
+        text.push_str("A running server carries alerts and their answers over by itself: `alphorn doctor` says when it has.\n");
         text
     })
 }

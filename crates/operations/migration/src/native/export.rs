@@ -131,8 +131,11 @@ fn write_events(source: &Source<'_>, room: &RoomRow, path: PathBuf) -> Result<us
 fn write_groups(reader: &Reader<'_>, folder: &Path, report: &mut Report) -> Result<()> {
     let (mut lines, all) = (LineWriter::create(folder.join(GROUPS))?, u32::MAX as usize);
     for group in reader.groups_after("", "", all)? {
-        let members =
-            reader.group_members(&group.id, "", all)?.iter().map(|user| id(user)).collect::<Result<_>>()?;
+        let mut local = Vec::new();
+        for user in reader.group_members(&group.id, "", all)? {
+            local.extend(reader.account(&user)?.map(|account| account.user));
+        }
+        let members = local.iter().map(|user| id(user)).collect::<Result<_>>()?;
         let mut rooms = BTreeSet::new();
         for room in reader.group_rooms(&group.id)? {
             if reader.room(&room)?.is_some_and(|room| matches!(room.purge, Purge::None)) {
