@@ -7,6 +7,7 @@ import { withDeadline } from "./deadline.ts";
 
 export type Schemas = components["schemas"];
 export type Board = Schemas["Board"];
+export type CopiedSite = Schemas["CopiedSite"];
 export type InboxEntry = Schemas["InboxEntry"];
 export type Plan = Schemas["Plan"];
 export type Recipient = Schemas["RecipientDetails"];
@@ -34,6 +35,7 @@ export const isFromSource = (alert: Summary): boolean => alert.sender.user_id.st
 
 const pageQuery = (from: number | null): string => (from ? `from=${from}` : "");
 const timeQuery = (doneAt?: number): "" | `?${string}` => (doneAt === undefined ? "" : `?done_at=${doneAt}`);
+const cutOffQuery = (site?: string): "" | `?${string}` => (site ? `?cut_off=${encodeURIComponent(site)}` : "");
 const daysQuery = (from: string, days = 7): string => `days=${days}${from && `&from=${from}`}`;
 
 export class AlertsApi {
@@ -80,6 +82,7 @@ export class AlertsApi {
     deleteTemplate = (id: string) => this.#call("DELETE", `/templates/${segment(id)}`);
     speech = (plan: Plan) => this.#call("POST", "/speech", { plan });
     choices = () => this.#call("GET", "/audiences");
+    copiedSites = () => this.#call("GET", "/sites");
     remoteChoices = () => this.#call("GET", "/audiences/remote");
     preview = (audience: Schemas["Audience"]) => this.#call("POST", "/audiences/preview", audience);
 
@@ -113,7 +116,7 @@ export class AlertsApi {
     sendTest = () => this.#callNow("POST", "/readiness/test");
     scheduleTests = (firstAt: number | null, isRehearsal = false) =>
         this.#call("PUT", "/readiness/schedule", { first_at: firstAt, without_internet: isRehearsal });
-    rehearseOutage = () => this.#callNow("POST", "/readiness/rehearsal");
+    rehearseOutage = (cutOff?: string) => this.#callNow("POST", `/readiness/rehearsal${cutOffQuery(cutOff)}`);
     lastRehearsal = () => this.#call("GET", "/readiness/rehearsal");
     reachWithoutInternet = () => this.#call("GET", "/readiness/without-internet");
     addStandardTemplates = (language: string) => this.#call("POST", "/readiness/templates", { language });

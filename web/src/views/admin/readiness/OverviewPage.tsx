@@ -21,6 +21,7 @@ import { alertLines } from "./alertLines.tsx";
 import { Columns } from "./Columns.tsx";
 import { serverLines } from "./serverLines.tsx";
 import { SignInServices } from "./SignInServices.tsx";
+import { SiteColumns } from "./SiteColumns.tsx";
 import { TestAlerts } from "./TestAlerts.tsx";
 import { useServerData } from "../../data/useServerData.ts";
 import { adminApiOf } from "../../../client/admin/admin.ts";
@@ -85,6 +86,7 @@ export function OverviewPage() {
             {failure && <ErrorLine error={errorMessage(failure)} />}
             <UpgradeSummary />
             <Columns own={lines} findings={seen.findings} isStale={failure !== null} reload={reload} />
+            <SiteColumns own={readiness} reload={reload} />
             <TestAlerts found={readiness} reload={reload} />
             <SignInServices reload={reload} />
             <div className="figures">

@@ -13,23 +13,35 @@ import { Skeleton } from "../parts/List.tsx";
 import { useServerData } from "../../data/useServerData.ts";
 import { adminApiOf } from "../../../client/admin/admin.ts";
 
-export function Rehearse({ isPrimary, onDone }: { isPrimary?: boolean; onDone: () => void }) {
+interface RehearseProps {
+    isPrimary?: boolean;
+    /** Another site, whose link counts as cut. */
+    cutOff?: { server: string; name: string };
+    onDone: () => void;
+}
+
+export function Rehearse({ isPrimary, cutOff, onDone }: RehearseProps) {
     const t = useTranslation();
     const { api } = useInboxStore();
     const [isOpen, setOpen] = useState(false);
     return (
         <>
             <Button variant={isPrimary ? "primary" : "default"} size="small" onClick={() => setOpen(true)}>
-                {t("adminReadiness.rehearse")}
+                {t(cutOff ? "adminReadiness.rehearseCut" : "adminReadiness.rehearse")}
             </Button>
             {isOpen && (
                 <ActionDialog
-                    title={t("adminReadiness.rehearse")}
-                    effect={t("adminReadiness.rehearseEffect")}
+                    title={t(cutOff ? "adminReadiness.rehearseCut" : "adminReadiness.rehearse")}
+                    effect={[
+                        t("adminReadiness.rehearseEffect"),
+                        cutOff ? t("adminReadiness.rehearseCutEffect", { site: cutOff.name }) : "",
+                    ]
+                        .join(" ")
+                        .trim()}
                     confirmLabel={t("adminReadiness.send")}
                     doneMessage={t("adminReadiness.testSent")}
                     asksReason={false}
-                    run={api.rehearseOutage}
+                    run={() => api.rehearseOutage(cutOff?.server)}
                     onDone={onDone}
                     onClose={() => setOpen(false)}
                 />

@@ -38,6 +38,8 @@ interface Option {
     name: string;
 }
 
+const isWholeSite = ({ target }: Option): boolean => target.kind === "remote" && !target.id.includes("/");
+
 interface Props {
     audience: Target[];
     choices: Schemas["Choices"] | null;
@@ -47,7 +49,7 @@ interface Props {
     onChange?: (audience: Target[]) => void;
 }
 
-/** A site whose link is cut can still be chosen as a whole: it receives the alert later. */
+/** The audiences of a site whose link is cut are from its copy. */
 function useRemoteOptions(): Option[] {
     const t = useTranslation();
     const sites = useServerData(alertsApiOf, "remote choices", (api) => api.remoteChoices()).value?.sites ?? [];
@@ -65,6 +67,7 @@ function useRemoteOptions(): Option[] {
                 ...site.departments.map((name) => option(`/department/${name}`, name)),
                 ...site.roles.map((name) => option(`/role/${name}`, name)),
                 ...site.sites.map((name) => option(`/site/${name}`, name)),
+                ...(site.places ?? []).map(({ id, name }) => option(`/place/${id}`, name)),
             ];
         });
 }
@@ -73,9 +76,12 @@ function useOptions(choices: Props["choices"]): Option[] {
     const t = useTranslation();
     const rooms = useStore(useClient().rooms).filter((room) => room.kind !== "person" && room.membership === "join");
     const remote = useRemoteOptions();
-    const isWholeSite = ({ target }: Option): boolean => target.kind === "remote" && !target.id.includes("/");
+    const own = useStore(useClient().sites)?.own.name;
     return [
-        { target: { kind: "everybody" }, name: t("alerts.everybody") },
+        {
+            target: { kind: "everybody" },
+            name: own && remote.length > 0 ? `${own} · ${t("alerts.everybody")}` : t("alerts.everybody"),
+        },
         ...remote.filter(isWholeSite),
         ...(choices?.rotas ?? []).map(
             ({ id, name }): Option => ({ target: { kind: "on_call", id }, name: t("alerts.onDutyIn", { name }) }),
@@ -94,7 +100,7 @@ export function AudienceField({ audience, choices, kinds, onChange }: Props) {
     const t = useTranslation();
     const options = useOptions(choices);
     const [adding, setAdding] = useState(false);
-    const without = (target: Target) => audience.filter((other) => keyOf(other) !== keyOf(target));
+    const without = (...targets: Target[]) => audience.filter((other) => !targets.map(keyOf).includes(keyOf(other)));
     const nameOf = (target: Target): string =>
         target.kind === "department" || target.kind === "role" || target.kind === "site"
             ? target.id
@@ -125,8 +131,8 @@ export function AudienceField({ audience, choices, kinds, onChange }: Props) {
                     options={options}
                     kinds={kinds}
                     onClose={() => setAdding(false)}
-                    onChoose={(target) => {
-                        onChange?.([...without(target), target]);
+                    onChoose={(...targets) => {
+                        onChange?.([...without(...targets), ...targets]);
                         setAdding(false);
                     }}
                 />
@@ -138,7 +144,7 @@ export function AudienceField({ audience, choices, kinds, onChange }: Props) {
 function TargetDialog(props: {
     options: Option[];
     kinds: Props["kinds"];
-    onChoose: (target: Target) => void;
+    onChoose: (...targets: Target[]) => void;
     onClose: () => void;
 }) {
     const t = useTranslation();
@@ -154,6 +160,8 @@ function TargetDialog(props: {
             }),
         ),
     ].filter(({ target }) => props.kinds?.includes(target.kind) ?? true);
+    const allSites = props.options.filter((option) => option.target.kind === "everybody" || isWholeSite(option));
+    const offersAllSites = allSites.length > 1 && !props.kinds && matches(t("alerts.everybodyAtAllSites"));
     return (
         <Dialog title={t("alerts.addRecipients")} closeLabel={t("shell.close")} onClose={props.onClose}>
             <Field
@@ -167,6 +175,15 @@ function TargetDialog(props: {
                 }
             />
             <div className="al-options">
+                {offersAllSites && (
+                    <button
+                        type="button"
+                        className="row"
+                        onClick={() => props.onChoose(...allSites.map(({ target }) => target))}
+                    >
+                        {t("alerts.everybodyAtAllSites")}
+                    </button>
+                )}
                 {found.map(({ target, name }) => (
                     <button key={keyOf(target)} type="button" className="row" onClick={() => props.onChoose(target)}>
                         <Name of={name} className="grow" />

@@ -1,6 +1,6 @@
 /** Sending an alert. Templates come first: under stress, people choose and do not write. */
 import { useEffect, useRef, useState } from "react";
-import type { Severity, Template } from "../../../client/alerts/api.ts";
+import type { CopiedSite, Severity, Template } from "../../../client/alerts/api.ts";
 import { blanksOf } from "../../../client/alerts/plans.ts";
 import { Button } from "../../../design/Button.tsx";
 import { EmptyState } from "../../../design/Empty.tsx";
@@ -10,6 +10,8 @@ import { router } from "../../router.ts";
 import { isTextField } from "../../shell/useKeyboardShortcuts.ts";
 import { useTranslation } from "../../useTranslation.ts";
 import { Page } from "../../parts/Page.tsx";
+import { useCopiedSites } from "../../data/useCopiedSites.ts";
+import { CopiedSection } from "../CopiedSection.tsx";
 import { StepList } from "../StepList.tsx";
 import { AudienceField } from "./AudienceField.tsx";
 import { useEmptyPlan, Question, PlanFields } from "./PlanFields.tsx";
@@ -28,17 +30,38 @@ export function ComposePage({ id }: { id?: string }) {
     const template = templates?.find((one) => one.id === id);
     const rota = id?.startsWith(ON_DUTY_PREFIX) ? id.slice(ON_DUTY_PREFIX.length) : undefined;
     const highest = roles?.templates.length === 0 ? roles.sender : null;
+    const others = useCopiedSites().filter((site) => site.templates.length > 0);
+    const copied = others.flatMap((site) => site.templates.filter((one) => copiedId(site, one) === id))[0];
     return (
         <Page title={t("alerts.new")}>
             {!value && <ErrorLine error={error} />}
-            {template || ((id === BLANK_ID || rota) && highest) ? (
-                <ComposeForm template={template} rota={rota} highest={highest} />
+            {template || ((id === BLANK_ID || rota || copied) && highest) ? (
+                <ComposeForm
+                    template={template ?? copied}
+                    isCopied={!template && !!copied}
+                    rota={rota}
+                    highest={highest}
+                />
             ) : (
-                templates && <TemplateChoice templates={templates} canWrite={highest !== null} />
+                templates && (
+                    <>
+                        <TemplateChoice templates={templates} canWrite={highest !== null} />
+                        {others.map((site) => (
+                            <CopiedSection key={site.server} site={site}>
+                                {site.templates.map((one) => (
+                                    <TemplateTile key={one.id} section="new" id={copiedId(site, one)} plan={one.plan} />
+                                ))}
+                            </CopiedSection>
+                        ))}
+                    </>
+                )
             )}
         </Page>
     );
 }
+
+/** Stands for a template of another site in addresses. No template of this site can have such an id. */
+const copiedId = (site: CopiedSite, template: { id: string }): string => `${template.id}@${site.server}`;
 
 function TemplateChoice({ templates, canWrite }: { templates: Template[]; canWrite: boolean }) {
     const t = useTranslation();
@@ -63,8 +86,16 @@ function TemplateChoice({ templates, canWrite }: { templates: Template[]; canWri
     );
 }
 
-/** `highest`: the highest severity of alerts that the user can write; null if templates cannot be changed. */
-function ComposeForm({ template, rota, highest }: { template?: Template; rota?: string; highest: Severity | null }) {
+interface FormProps {
+    template?: Pick<Template, "id" | "plan">;
+    /** A template of another site is sent as an alert of the user's own. */
+    isCopied: boolean;
+    rota?: string;
+    /** The highest severity of alerts that the user can write; null if templates cannot be changed. */
+    highest: Severity | null;
+}
+
+function ComposeForm({ template, isCopied, rota, highest }: FormProps) {
     const t = useTranslation();
     const form = useRef<HTMLFormElement>(null);
     const empty = useEmptyPlan(rota ? [{ kind: "on_call", id: rota }] : []);
@@ -75,7 +106,7 @@ function ComposeForm({ template, rota, highest }: { template?: Template; rota?: 
     const source = edited ?? template?.plan ?? empty;
     const blanks = template ? blanksOf(source) : [];
     const plan = finishedPlan(source, values);
-    const content = edited ? { plan } : { values: Object.fromEntries(values) };
+    const content = edited || isCopied ? { plan } : { values: Object.fromEntries(values) };
     // A check-in can raise critical alerts, so other senders can send its template only unchanged.
     const canAdjust = source.check_in ? highest === "critical" : highest !== null;
     return (
@@ -128,7 +159,7 @@ function ComposeForm({ template, rota, highest }: { template?: Template; rota?: 
             <SendPanel
                 plan={plan}
                 leftOut={lostLanguages(source, plan)}
-                request={{ template: template?.id, ...content }}
+                request={{ template: isCopied ? undefined : template?.id, ...content }}
                 validate={() => form.current?.reportValidity() ?? false}
             />
         </div>

@@ -5,6 +5,7 @@ import { Name } from "../../../design/Name.tsx";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { useTranslation } from "../../useTranslation.ts";
 import { obstacleText, SITE_PROBLEM_LABELS } from "../../parts/alertLabels.ts";
+import { AsOf } from "../offline/AsOf.tsx";
 import { UnknownAtSite } from "../SiteGaps.tsx";
 import type { ServerData } from "../../data/useServerData.ts";
 
@@ -55,11 +56,17 @@ export function Reach({ preview, isSilent }: { preview: ServerData<Schemas["Prev
                 <UnknownAtSite key={server} site={name} unknown={unknown} />
             ))}
             {value.sites.map(
-                ({ server, name, problem }) =>
+                ({ server, name, problem, copied_at }) =>
                     problem && (
                         <p key={server} className="al-note urgent">
                             <Name of={name} className="b" /> · {t(SITE_PROBLEM_LABELS[problem])}.{" "}
-                            {t("alerts.siteNotCounted")}
+                            {copied_at && problem !== "not_allowed" ? (
+                                <>
+                                    {t("alerts.siteFromCopy")} <AsOf time={copied_at} />.
+                                </>
+                            ) : (
+                                t("alerts.siteNotCounted")
+                            )}
                         </p>
                     ),
             )}

@@ -7,10 +7,12 @@ import { phoneUrl } from "../../../model/organisation.ts";
 import { dateAndTime } from "../../../model/time.ts";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
+import { Name } from "../../../design/Name.tsx";
+import { AsOf } from "../offline/AsOf.tsx";
 import { KIND_LABELS } from "./labels.ts";
 import type { DrawnFiles } from "./useFilePages.ts";
 
-export function ItemFacts({ item, published_at, file_missing }: PublishedItem) {
+export function ItemFacts({ item, published_at, file_missing, origin }: PublishedItem) {
     const t = useTranslation();
     const language = useLanguage();
 
@@ -19,6 +21,11 @@ export function ItemFacts({ item, published_at, file_missing }: PublishedItem) {
             <p className="sm muted">
                 {t(KIND_LABELS[item.kind])} · {t("folder.publishedAt", { time: dateAndTime(published_at, language) })}
             </p>
+            {origin && (
+                <p className="sm muted">
+                    <Name of={origin.name} /> · <AsOf time={origin.copied_at} />
+                </p>
+            )}
             {file_missing && <ErrorLine error="folder.fileMissing" />}
         </>
     );

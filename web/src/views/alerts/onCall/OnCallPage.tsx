@@ -15,6 +15,8 @@ import { Page } from "../../parts/Page.tsx";
 import { SecretField } from "../../parts/SecretField.tsx";
 import { BLANK_ID } from "../compose/TemplateTile.tsx";
 import { useAlertAction, useInbox, alertsApiOf } from "../../data/useAlerts.ts";
+import { useCopiedSites } from "../../data/useCopiedSites.ts";
+import { OtherSites } from "./OtherSites.tsx";
 import { RosterImport } from "./RosterImport.tsx";
 import { RosterNotes } from "./RosterNotes.tsx";
 import { RotaEditor } from "./RotaEditor.tsx";
@@ -34,6 +36,7 @@ function Overview() {
     const t = useTranslation();
     const isPlanner = useInbox()?.roles.planner;
     const { value, error } = useServerData(alertsApiOf, "rotas", (api) => api.rotas(), REFRESH_MS);
+    const others = useCopiedSites().filter((site) => site.rotas.length > 0);
     const [isImporting, setImporting] = useState(false);
     if (isImporting)
         return (
@@ -58,12 +61,15 @@ function Overview() {
             }
         >
             <ErrorLine error={error} />
-            {value?.rotas.length === 0 && <EmptyState title={t("onCall.noRotas")}>{t("onCall.noRotasWhy")}</EmptyState>}
+            {value?.rotas.length === 0 && others.length === 0 && (
+                <EmptyState title={t("onCall.noRotas")}>{t("onCall.noRotasWhy")}</EmptyState>
+            )}
             <div className="al-tiles">
                 {value?.rotas.map((duty) => (
                     <DutyCard key={duty.id} duty={duty} />
                 ))}
             </div>
+            <OtherSites sites={others} />
             {value && (value.has_calendar || value.rotas.some((duty) => duty.can_open)) && (
                 <Calendar exists={value.has_calendar} />
             )}

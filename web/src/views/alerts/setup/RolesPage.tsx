@@ -82,7 +82,11 @@ function RoleTags({ roles }: { roles: Roles }) {
     const t = useTranslation();
     const tags = FLAGS.filter(([flag]) => roles[flag]).map(([, label]) => t(label));
     if (roles.sender)
-        tags.unshift(t("alerts.sendsUpTo", { severity: t(SEVERITY_LABELS[roles.sender]) }), ...roles.templates);
+        tags.unshift(
+            t("alerts.sendsUpTo", { severity: t(SEVERITY_LABELS[roles.sender]) }),
+            ...roles.templates,
+            ...(roles.sites ?? []),
+        );
     return (
         <p className="row wrap">
             {(tags.length > 0 ? tags : [t("alerts.noRoles")]).map((tag) => (
@@ -169,6 +173,9 @@ function RolesDialog({ holder, onClose }: { holder: Holder; onClose: () => void 
                         onChange={(on) => toggle(id, on)}
                     />
                 ))}
+            {roles.sender && (
+                <SiteLimit sites={roles.sites ?? []} onChange={(sites) => setRoles({ ...roles, sites })} />
+            )}
             {FLAGS.map(([flag, label, hint]) => (
                 <Switch
                     key={flag}
@@ -179,5 +186,35 @@ function RolesDialog({ holder, onClose }: { holder: Holder; onClose: () => void 
                 />
             ))}
         </FormDialog>
+    );
+}
+
+/** No limit is stored as an empty list, so the last site cannot be taken away. */
+function SiteLimit({ sites, onChange }: { sites: string[]; onChange: (sites: string[]) => void }) {
+    const t = useTranslation();
+    const list = useStore(useClient().sites);
+    if (!list?.sites?.length) return null;
+
+    const toggle = (server: string, on: boolean): void => {
+        const chosen = on ? [...sites, server] : sites.filter((other) => other !== server);
+        if (chosen.length > 0) onChange(chosen);
+    };
+    return (
+        <>
+            <Switch
+                label={t("alerts.onlySites")}
+                checked={sites.length > 0}
+                onChange={(on) => onChange(on ? [list.own.server] : [])}
+            />
+            {sites.length > 0 &&
+                [list.own, ...list.sites].map(({ server, name }) => (
+                    <Checkbox
+                        key={server}
+                        label={name}
+                        checked={sites.includes(server)}
+                        onChange={(on) => toggle(server, on)}
+                    />
+                ))}
+        </>
     );
 }
