@@ -92,6 +92,7 @@ const IN_CI = [
     "searching.mjs",
     "security.mjs security: a second device decrypts",
     "sign-ins.mjs a sign-in with the id",
+    "sites-alerts.mjs",
     "sites-move.mjs",
     "sites.mjs people at two sites talk",
     "sound.mjs",

@@ -12,12 +12,12 @@ const SITES = [
 ];
 
 /** Returns `{ hochmatt, seeburg, cut, heal, stop }`. */
-export async function startSites() {
+export async function startSites({ isOneOrganisation = false } = {}) {
     const folder = mkdtempSync(join(tmpdir(), "alphorn-sites-"));
     const authority = join(folder, "authority");
     await run(program(), ["federation", "authority", authority]);
     const link = { isCut: false, sockets: new Set() };
-    const sites = await Promise.all(SITES.map((site) => prepareSite(site, authority, link)));
+    const sites = await Promise.all(SITES.map((site) => prepareSite({ ...site, isOneOrganisation }, authority, link)));
     const start = async (site) => {
         const prepare = (server) => configure(server, site, sites, authority);
         const server = await Server.start({ registration: "closed", settings: ["calls.listen=127.0.0.1:0"], prepare });
@@ -71,6 +71,7 @@ function configure(server, own, sites, authority) {
 name = "${site.name}"
 addresses = ["127.0.0.1:${site.proxy.address().port}"]
 labels = ${JSON.stringify(site.labels)}
+accept_alerts = ${own.isOneOrganisation}
 urls = ["http://127.0.0.1:${site.webProxy.address().port}"]
 keys = { "ed25519:test" = "${site.key}" }`,
     );
