@@ -49,7 +49,14 @@ async fn sites_join_with_one_token_each_learn_of_each_other_and_stay_removed() {
     assert!(joined.contains("hospital.test: both directions work"), "{joined}");
     assert!(run(&home, &join).await.unwrap_err().contains("the token has expired, or was used"));
 
-    run(&home, &invite(&clinic).await).await.unwrap();
+    let join = invite(&clinic).await;
+    assert!(
+        run(&home, &format!("{join} --name Seeburg"))
+            .await
+            .unwrap_err()
+            .contains("another site is called Seeburg")
+    );
+    run(&home, &join).await.unwrap();
     wait_for_links(&hospital, &["clinic.test", "home.test"]).await;
 
     let (sender, anna) = (officer(&hospital).await, nurse(&home, 0).await);
@@ -62,9 +69,14 @@ async fn sites_join_with_one_token_each_learn_of_each_other_and_stay_removed() {
     })
     .await;
 
+    run(&clinic, "site update --name Lakeside").await.unwrap();
+    let name = async || json_of(&hospital, "federation status").await["sites"][0]["name"].clone();
+    until("the new name", async || name().await == "Lakeside").await;
+
     let copies =
         async || sender.get(&format!("{ALERTS}/sites")).await.expect_ok()["sites"].as_array().unwrap().len();
     until("both copies", async || copies().await == 2).await;
+    assert!(run(&hospital, "site remove home").await.unwrap_err().contains("clinic.test, home.test"));
     run(&hospital, "site remove home.test").await.unwrap();
     wait_for_links(&hospital, &["clinic.test"]).await;
     assert_eq!(copies().await, 1);

@@ -165,6 +165,9 @@ async fn a_visitor_belongs_to_the_rota_and_to_everybody_and_counts_once() {
         ("Back", at_hospital, vec![at(CLINIC, "/on_call/duty")], 1),
     ];
     for (title, sender, audience, recipients) in cases {
+        let preview =
+            sender.post(&format!("{ALERTS}/audiences/preview"), json!({ "audience": audience })).await;
+        assert_eq!(preview.expect_ok()["recipients"], recipients, "{title}");
         let alert = raise(sender, plan_for(title, &audience)).await;
         until("her own site's text message", async || {
             group.numbers_texted(HOSPITAL, title).contains(&number(1))
@@ -211,6 +214,8 @@ async fn a_role_is_limited_to_a_site_and_a_rehearsal_cuts_one_off() {
     try_raise(&sender, json!({ "plan": plan_for("Fire", &[at(HOSPITAL, "")]) }))
         .await
         .expect_error(403, "M_FORBIDDEN");
+    let nested = at(CLINIC, &format!("/person/{}", group.officers[HOSPITAL].user_id));
+    try_raise(&sender, json!({ "plan": plan_for("Fire", &[nested]) })).await.expect_error(403, "M_FORBIDDEN");
     raise(&sender, plan("Fire")).await;
     answer(&staff, "Fire").await;
 
@@ -222,4 +227,36 @@ async fn a_role_is_limited_to_a_site_and_a_rehearsal_cuts_one_off() {
     assert_eq!(json!([report["cut_off"], report["people"]]), json!([Sites::name(CLINIC), 4]), "{report}");
     assert!(group.numbers_texted(HOSPITAL, "").contains(&number(1)));
     assert!(!staff.get(&format!("{ALERTS}/inbox")).await.expect_ok().to_string().contains("rehearsal"));
+}
+
+#[tokio::test]
+async fn people_who_were_released_during_a_cut_are_called_back_and_a_silent_alert_sends_no_text() {
+    let group = Group::start(2).await;
+    let sender = &group.officers[CLINIC];
+    let own = nurse(&group.sites[CLINIC], 1).await;
+    nurse(&group.sites[HOSPITAL], 2).await;
+    wait_for_copy(sender, "/readiness/people", json!(2)).await;
+    group.sites.cut(HOSPITAL, CLINIC);
+
+    let mut call = plan_for(
+        "Surgery",
+        &[at(HOSPITAL, "/department/Ward"), json!({ "kind": "department", "id": "Ward" })],
+    );
+    call["needed"] = json!(1);
+    let alert = raise(sender, call).await;
+    let calls = || {
+        group.numbers_texted(CLINIC, "CRITICAL: Surgery").into_iter().filter(|to| *to == number(2)).count()
+    };
+    until("the first text message", async || calls() == 1).await;
+    for choice in [1, 2] {
+        own.put(&format!("{alert}/answer"), json!({ "choice": choice })).await.expect_ok();
+    }
+    until("the second text message", async || calls() == 2).await;
+
+    let mut lockdown = plan("Lockdown");
+    lockdown["silent"] = json!(true);
+    lockdown["steps"][0] = json!({ "audience": [at(HOSPITAL, "")], "wait_seconds": 3_600 });
+    let alert = raise(sender, lockdown).await;
+    let board = wait_at(sender, &alert, "/sites/0/problem", json!("unreachable")).await;
+    assert_eq!(board["sites"][0]["alerted_from_here"], 0);
 }

@@ -213,6 +213,8 @@ fn apply_recipient(write: &Write<'_>, id: &str, link: &mut SiteLink, remote: &Re
     if let Some(answer) = answer.filter(|_| !is_relayed)
         && let Some(before) = write.reader().recipient(id, &user)?
         && before.choice() != answer.choice
+        // A site whose alert had ended has not taken the later answer that was given here.
+        && !(before.is_alerted_here && before.last_answer_at > Some(answer.at))
     {
         count_answer(write, alert, &before, &answer, write.pos)?;
     }

@@ -17,6 +17,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::people::is_member;
+use crate::site_names::site_of;
 
 /// Most people with roles who are read at once.
 pub const ROLE_HOLDERS_MAX: usize = 5_000;
@@ -135,13 +136,15 @@ impl Access {
     }
 
     /// Refuses a plan for a site to which the role of the sender does not extend.
-    pub(crate) fn check_sites(&self, plan: &Plan) -> Result<(), Refusal> {
+    pub fn check_sites(&self, plan: &Plan) -> Result<(), Refusal> {
         let allowed = &self.roles.sites;
-        let own = crate::site_names::site_of(&self.user);
-        let mut sites = crate::plan::targets(plan).map(|target| match target {
-            Target::Person(user) => crate::site_names::site_of(user),
-            other => other.remote().map_or(own, |(site, _)| site),
-        });
+        let own = site_of(&self.user);
+        let sites_of = |target: &Target| match (target, target.remote()) {
+            (Target::Person(user), _) => vec![site_of(user).to_owned()],
+            (_, Some((site, Target::Person(user)))) => vec![site.to_owned(), site_of(&user).to_owned()],
+            (_, remote) => vec![remote.map_or(own, |(site, _)| site).to_owned()],
+        };
+        let mut sites = crate::plan::targets(plan).flat_map(sites_of);
 
         match sites.find(|site| !allowed.is_empty() && allowed.iter().all(|one| one != site)) {
             Some(site) => Err(Refusal::forbidden(format!(

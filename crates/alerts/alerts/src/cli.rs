@@ -165,9 +165,19 @@ fn board(result: &Value) -> String {
     let answers =
         answers.map(|(answer, count)| [answer.as_str().unwrap_or_default().to_owned(), count.to_string()]);
     format!(
-        "{} ({})\n\n{stages}\n{}",
+        "{} ({})\n{}\n{stages}\n{}",
         title(alert),
         state(alert),
+        String::from_iter(items(result, "sites").map(site_line)),
         table(["ANSWER", "PEOPLE"], answers.collect())
     )
+}
+
+fn site_line(site: &Value) -> String {
+    let has_alert = if site["has_alert"] == true { "has the alert" } else { "has not confirmed the alert" };
+    let mut parts = vec![has_alert.to_owned()];
+    parts.extend(site["problem"].as_str().map(|problem| problem.replace('_', " ")));
+    parts.extend(site["alerted_from_here"].as_u64().map(|count| format!("people tried from here: {count}")));
+    parts.extend(items(site, "unknown").map(|target| format!("skipped {}", text(target, "id"))));
+    format!("{}: {}\n", text(site, "name"), parts.join("; "))
 }

@@ -4,7 +4,7 @@
 pub(crate) mod items;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use alphorn_host::data_dir::{make_private_folder, read_text, write_file};
@@ -36,9 +36,11 @@ pub(crate) struct Copies {
 }
 
 impl Copies {
-    /// Begins without copies. They are read when federation has started.
-    pub(crate) fn new(folder: PathBuf, key: Zeroizing<String>) -> Self {
-        Self { folder, key, sites: RwLock::default() }
+    /// Reads the stored copies at once, because messages to their people may be waiting.
+    pub(crate) fn open(folder: PathBuf, key: Zeroizing<String>) -> Self {
+        let copies = Self { folder, key, sites: RwLock::default() };
+        copies.files().filter_map(|file| copies.read(&file)).for_each(|stored| copies.publish(&stored));
+        copies
     }
 
     /// Returns the copy of a site, and when the site last confirmed it.
@@ -78,19 +80,25 @@ impl Copies {
         self.sites.write().insert(stored.server.clone(), (copy, stored.confirmed_at));
     }
 
+    fn files(&self) -> impl Iterator<Item = PathBuf> {
+        std::fs::read_dir(&self.folder).into_iter().flatten().flatten().map(|entry| entry.path())
+    }
+
     /// A file that is damaged counts as missing, and is fetched again.
+    fn read(&self, file: &Path) -> Option<Stored> {
+        let text = sealing::unseal(&self.key, PURPOSE, "", &read_text(file).ok()??).ok()?;
+        serde_json::from_str(&text).ok().filter(|stored: &Stored| self.file(&stored.server) == file)
+    }
+
     pub(crate) fn load(&self, server: &str) -> Stored {
-        let text = read_text(&self.file(server)).ok().flatten();
-        let text = text.and_then(|text| sealing::unseal(&self.key, PURPOSE, server, &text).ok());
-        let stored =
-            text.and_then(|text| serde_json::from_str(&text).ok()).inspect(|stored| self.publish(stored));
-        stored.unwrap_or_else(|| Stored { server: server.to_owned(), ..Stored::default() })
+        self.read(&self.file(server))
+            .unwrap_or_else(|| Stored { server: server.to_owned(), ..Stored::default() })
     }
 
     pub(crate) fn save(&self, stored: &Stored) -> anyhow::Result<()> {
         let text = Zeroizing::new(serde_json::to_string(stored)?);
         make_private_folder(&self.folder)?;
-        let sealed = sealing::seal(&self.key, PURPOSE, &stored.server, &text, &SystemEntropy)?;
+        let sealed = sealing::seal(&self.key, PURPOSE, "", &text, &SystemEntropy)?;
         Ok(write_file(&self.file(&stored.server), sealed.as_bytes(), 0o600)?)
     }
 
@@ -109,7 +117,6 @@ impl Copies {
         self.sites.write().retain(|server, _| servers.contains(&server.as_str()));
 
         let kept = BTreeSet::from_iter(servers.iter().map(|server| self.file(server)));
-        let files = std::fs::read_dir(&self.folder).into_iter().flatten().flatten().map(|entry| entry.path());
-        files.filter(|file| !kept.contains(file)).try_for_each(std::fs::remove_file)
+        self.files().filter(|file| !kept.contains(file)).try_for_each(std::fs::remove_file)
     }
 }

@@ -133,6 +133,9 @@ impl Alerts {
                         && before.callers == alarm.callers
                         && before.pin == alarm.pin
                 });
+                if same.is_none() {
+                    access.check_sites(&plan)?;
+                }
                 if same.is_none() && !access.can_send(plan.severity, Some(&alarm.template)) {
                     return Err(Refusal::forbidden(format!(
                         "this needs the alert role sender for the template of {}",

@@ -1,6 +1,6 @@
 //! Whom an audience would reach.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use alphorn_alert_tables::prelude::*;
 use alphorn_engine::ReadError;
@@ -20,6 +20,7 @@ use crate::{
     health::{CHANNELS, ordinary_budget},
     people::{Person, copied_addresses},
     service::{Alerts, Settings},
+    site_names::site_of,
 };
 
 const UNREACHABLE_NAMES_MAX: usize = 100;
@@ -104,6 +105,10 @@ pub(crate) struct Preview {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(skip)]
     pub(crate) unknown: Vec<Target>,
+    /// Between sites: the people of further sites in the audience, who are not counted.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(skip)]
+    pub(crate) visitors: Vec<String>,
 }
 
 impl Preview {
@@ -145,6 +150,25 @@ impl Preview {
             }
         }
         Ok(Self { during_lockdown: crate::lockdown::is_active(reader, now)?, ..preview })
+    }
+
+    /// Adds people whom the groups and rotas of other sites name, unless the audience has them anyway. Of those at a third site,
+    /// only the number is known.
+    pub(crate) fn add_named_elsewhere(
+        &mut self,
+        reader: &Reader<'_>,
+        alerts: &Alerts,
+        (request, mut people): (&Audience, BTreeSet<String>),
+    ) -> Result<(), ReadError> {
+        let counted = resolve_with_places(reader, &request.audience, alerts.engine.now_ms())?;
+        people.retain(|user| !counted.contains(user));
+        let (own, others): (Vec<_>, Vec<_>) =
+            people.into_iter().partition(|user| site_of(user) == alerts.engine.server_name().as_str());
+
+        let own = Audience { audience: own.into_iter().map(Target::Person).collect(), ..request.clone() };
+        self.add(Self::of(reader, alerts, &own)?);
+        self.add(Self { recipients: u32::try_from(others.len()).unwrap_or(u32::MAX), ..Self::default() });
+        Ok(())
     }
 
     const fn count_of(&mut self, channel: Channel) -> &mut u32 {

@@ -294,18 +294,35 @@ pub(crate) async fn add_previews(
             QUESTION_TIMEOUT,
         )
     });
+    let mut named_elsewhere = BTreeSet::new();
     for ((server, targets), result) in parts.iter().zip(join_all(questions).await) {
         let mut unknown = targets.clone();
         unknown.retain(|target| result.as_ref().is_ok_and(|part| part.unknown.contains(target)));
 
+        named_elsewhere.extend(
+            result.iter().flat_map(|part| part.visitors.iter().take(visitors::VISITORS_MAX).cloned()),
+        );
         let failure = result.map(|part| preview.add(part)).err();
         if let Some((copy, _)) = alerts.settings.copies.of(server).filter(|_| failure.is_some()) {
+            let people = copy.resolve(targets, now);
             preview.add_copied(
                 &alerts.settings,
-                copy.resolve(targets, now).iter().filter_map(|user| copy.people.get_key_value(user)),
+                people.iter().filter_map(|user| copy.people.get_key_value(user)),
             );
+            named_elsewhere.extend(people.into_iter().filter(|user| site_of(user) != *server));
         }
         preview.sites.push(SiteState { unknown, ..SiteState::new(alerts, server, failure) });
+    }
+
+    let is_whole = |site: &str| parts.get(site).is_some_and(|targets| targets.contains(&Target::Everybody));
+    named_elsewhere.retain(|user| !visitors.contains(user) && !is_whole(site_of(user)));
+    if !named_elsewhere.is_empty() {
+        let (service, request) = (alerts.clone(), audience.clone());
+        let read = alerts.engine.read(move |reader| {
+            let mut more = Preview::default();
+            more.add_named_elsewhere(reader, &service, (&request, named_elsewhere)).map(|()| more)
+        });
+        preview.add(read.await?);
     }
     Ok(())
 }

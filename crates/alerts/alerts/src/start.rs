@@ -91,7 +91,7 @@ pub fn start(
         room_version: config.rooms.default_version.as_str().try_into()?,
         link_key: link_key(key)?,
         meetings,
-        copies: Copies::new(
+        copies: Copies::open(
             config.data_dir.join(COPIES_FOLDER),
             Zeroizing::new(hex::encode(key.seed.as_slice())),
         ),

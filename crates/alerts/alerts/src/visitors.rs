@@ -31,6 +31,13 @@ pub(crate) fn in_groups(reader: &Reader<'_>, group: Option<&str>) -> Result<Vec<
     Ok(reader.all(sql, (group, VISITORS_MAX), |row| row.get(0))?)
 }
 
+/// Returns somebody in a group whom the directory of her site does not show.
+pub(crate) fn missing_in_groups(reader: &Reader<'_>) -> Result<Option<String>, ReadError> {
+    let sql = "SELECT user FROM group_members WHERE user NOT IN (SELECT user FROM accounts) \
+               AND user NOT IN (SELECT user FROM site_people) LIMIT 1";
+    Ok(reader.all(sql, (), |row| row.get(0))?.pop())
+}
+
 /// Returns the visitors of an audience.
 pub(crate) fn resolve(
     reader: &Reader<'_>,

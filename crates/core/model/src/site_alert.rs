@@ -91,8 +91,8 @@ pub struct StandIn {
     pub alert: String,
     /// The server name of the site.
     pub site: String,
-    /// The steps that this site has now taken for it, counted like [`Progress::steps`]. A large audience has several facts, of which
-    /// only the last one counts them.
+    /// The steps that this site has now taken for it, counted like [`Progress::steps`], plus the times that the call has opened
+    /// again. A large audience has several facts, of which only the last one counts them.
     pub steps: usize,
     /// When the site last confirmed the copy from which the people are taken; `None` if there is no copy.
     pub copied_at: Option<TimestampMs>,

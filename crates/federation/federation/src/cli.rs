@@ -289,7 +289,7 @@ pub fn print_sites(config: &Config, output: Output) -> anyhow::Result<()> {
     output.print(&runtime.block_on(request_status(config))?, |status| {
         let rows: Vec<_> = show::items(status, "sites").map(site_row).collect();
         if rows.is_empty() {
-            return "The server knows no other sites. Restart it after a change of its table of sites.\n"
+            return "The server knows no other sites. Restart it if you have added one to its configuration.\n"
                 .to_owned();
         }
         show::table(["SITE", "STATE", "WAITING EVENTS", "OLDEST", "ERROR"], rows)

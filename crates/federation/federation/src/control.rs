@@ -36,6 +36,11 @@ pub enum ControlRequest {
         /// This site.
         description: Description,
     },
+    /// Changes what this site says about itself.
+    SiteUpdate {
+        /// This site.
+        description: Description,
+    },
     /// Removes a site that has joined.
     SiteRemove {
         /// Its server name.
@@ -65,9 +70,10 @@ impl Operation for ControlRequest {
                     .await
                     .map(|resumed| json!({ "resumed": resumed })),
                 Self::FederationStatus => Err(Refusal::forbidden("start the server to see the sites")),
-                Self::SiteInvite { .. } | Self::SiteJoin { .. } | Self::SiteRemove { .. } => {
-                    Err(Refusal::forbidden("start the server to change its sites"))
-                }
+                Self::SiteInvite { .. }
+                | Self::SiteJoin { .. }
+                | Self::SiteUpdate { .. }
+                | Self::SiteRemove { .. } => Err(Refusal::forbidden("start the server to change its sites")),
                 Self::RoomRepair { .. } => Err(Refusal::forbidden("start the server to repair a room")),
             }
         }

@@ -37,7 +37,7 @@ pub async fn check(config: &Config, own: &str) -> Vec<Finding> {
 
     if status["is_replaced"] == true {
         let found = "other sites know a newer server of this name, which has continued its log; what is written here stays here";
-        let remedy = "stop one of the two servers; to go on with this one, stop both, and run `alphorn store new-epoch` here";
+        let remedy = "stop one of the two servers; to go on with this one, see \"If the newer server is lost too\" in docs/operate/switch-sites.md";
         findings.push(Finding::problem(CHECK, found, remedy).about("replaced"));
     }
     findings

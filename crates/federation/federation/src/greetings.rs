@@ -125,20 +125,28 @@ impl Transport {
         if greeting.reaches_you.is_some() {
             peer.health.lock().reaches_us = greeting.reaches_you;
         }
+        let stated = greeting.statement.as_ref().and_then(|statement| statement.history.clone());
         if greeting.statement.is_some_and(|statement| memory.note(&entry.site.server, statement)) {
             peer.start_afresh();
         }
 
+        // A server that was replaced, or a standby site, may have an outdated entry of its site.
+        let server = entry.site.server.to_string();
+        let is_current = stated.is_some() && stated == memory.history(&entry.site.server);
+        let learn = move |organisation: &mut Organisation| {
+            organisation.introduce(&greeting.members);
+            if let Some(own) = greeting.members.get(&server).filter(|_| is_current) {
+                organisation.update(&server, own);
+            }
+            Ok(())
+        };
+
         let known = self.engine.read(Organisation::read).await?;
         let mut extended = known.clone();
-        extended.introduce(&greeting.members);
+        learn(&mut extended)?;
         let can_write = self.witness.members.as_ref().is_none_or(Members::is_active);
         if entry.fingerprint.is_some() && extended != known && can_write {
-            let introduce = move |organisation: &mut Organisation| {
-                organisation.introduce(&greeting.members);
-                Ok(())
-            };
-            Organisation::change(&self.engine, (Actor::server(), "sites.introduce"), introduce).await?;
+            Organisation::change(&self.engine, (Actor::server(), "sites.introduce"), learn).await?;
         }
         Ok(())
     }

@@ -169,13 +169,26 @@ impl Organisation {
     /// Adds the sites that another one knows. It can neither replace a site nor bring one back that was removed here.
     pub(crate) fn introduce(&mut self, members: &BTreeMap<String, Member>) {
         for (server, member) in members {
-            let is_known =
-                self.members.get(server).is_some_and(|known| known.fingerprint == member.fingerprint);
+            let is_known = self
+                .members
+                .iter()
+                .any(|(name, known)| name == server || known.fingerprint == member.fingerprint);
             let is_acceptable =
                 !member.is_removed && !self.is_taken(server, member) && member.check(server).is_ok();
             if !is_known && is_acceptable && self.members.len() < MEMBERS_MAX {
                 self.members.insert(server.clone(), member.clone());
             }
+        }
+    }
+
+    /// Takes the entry of a site from that site itself.
+    pub(crate) fn update(&mut self, server: &str, new: &Member) {
+        let known = self
+            .members
+            .get_mut(server)
+            .filter(|known| !known.is_removed && known.fingerprint == new.fingerprint);
+        if let Some(known) = known.filter(|_| !new.is_removed && new.check(server).is_ok()) {
+            known.clone_from(new);
         }
     }
 
@@ -270,7 +283,8 @@ mod tests {
         let offered = [
             ("a.example", member("3")),
             ("A.example.", member("3")),
-            ("b.example", member("2")),
+            ("b.example", member("6")),
+            ("e.example", member("2")),
             ("d.example", invalid),
         ];
         after.introduce(&offered.map(|(server, member)| (server.to_owned(), member)).into());

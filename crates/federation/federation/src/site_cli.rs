@@ -34,9 +34,11 @@ pub enum SiteCommand {
         #[command(flatten)]
         description: Description,
     },
+    /// Tell the other sites of a new name, address, public address, label or node of this one. All sites then restart themselves.
+    Update(Description),
     /// Stop trusting a site that has joined with a token. Run it at each remaining site.
     Remove {
-        /// Server name of the site.
+        /// Name or server name of the site.
         server: String,
     },
 }
@@ -47,6 +49,13 @@ impl SiteCommand {
         match self {
             Self::Invite(description) => invite(config, output, description.clone()),
             Self::Join { token, description } => join(config, output, token.clone(), description.clone()),
+            Self::Update(description) => {
+                ask(config, &ControlRequest::SiteUpdate { description: description.clone() })?;
+                wait_for_restart(config)?;
+                output.print(&json!({}), |_| {
+                    "The other sites learn of the change at their next contact with this one.\n".to_owned()
+                })
+            }
             Self::Remove { server } => {
                 ask(config, &ControlRequest::SiteRemove { server: server.trim().to_owned() })?;
                 wait_for_restart(config)?;

@@ -126,6 +126,20 @@ impl Memory {
         Self { file, sites: Mutex::new(stored.unwrap_or_default()) }
     }
 
+    /// Forgets former sites, because another server may take the name of one.
+    pub(crate) fn keep_only(&self, is_site: impl Fn(&str) -> bool) {
+        let mut sites = self.sites.lock();
+        if sites.extract_if(.., |server, _| !is_site(server)).count() > 0 {
+            self.save(&sites);
+        }
+    }
+
+    fn save(&self, sites: &BTreeMap<String, Statement>) {
+        if let Err(error) = write_file(&self.file, &serde_json::to_vec(sites).unwrap_or_default(), 0o600) {
+            tracing::warn!(%error, "the addresses of other sites are remembered only until the next start");
+        }
+    }
+
     pub(crate) fn history(&self, server: &ServerName) -> Option<History> {
         self.sites.lock().get(server.as_str())?.history.clone()
     }
@@ -142,11 +156,8 @@ impl Memory {
         let before = known.clone();
         let has_moved = known.update(statement);
 
-        if *known != before
-            && let Err(error) =
-                write_file(&self.file, &serde_json::to_vec(&*sites).unwrap_or_default(), 0o600)
-        {
-            tracing::warn!(%error, "the addresses of other sites are remembered only until the next start");
+        if *known != before {
+            self.save(&sites);
         }
         has_moved
     }

@@ -1,6 +1,6 @@
 //! Starts federation: the transport, the rooms that servers share, and the transactions to other servers.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -19,7 +19,9 @@ use alphorn_host::node::Node;
 use alphorn_http::App;
 use alphorn_http::federation::{EduReceiver, Site};
 use alphorn_model::fact::Actor;
-use alphorn_model::{OwnedRoomId, OwnedServerName, Refusal, ServerName, SystemClock};
+use alphorn_model::{
+    Clock as _, OwnedRoomId, OwnedServerName, Refusal, ServerName, SystemClock, TimestampMs,
+};
 use alphorn_worker::{NextRound, Worker, supervise};
 use anyhow::Context as _;
 use axum::Router;
@@ -68,8 +70,9 @@ pub struct Federation {
     seed: Zeroizing<Vec<u8>>,
     /// As it was when the server started.
     organisation: Organisation,
-    /// The fingerprints that the listener for sites admits.
-    admitted: Arc<RwLock<BTreeSet<String>>>,
+    /// The fingerprints that the listener for sites admits, and until when.
+    admitted: Arc<RwLock<BTreeMap<String, TimestampMs>>>,
+    members: OnceLock<Members>,
     transport: OnceLock<Arc<Transport>>,
     operations: OnceLock<Arc<dyn Operations>>,
 }
@@ -102,6 +105,7 @@ impl Federation {
             seed: Zeroizing::new(key.seed.to_vec()),
             admitted: Arc::new(RwLock::new(admitted(&organisation))),
             organisation,
+            members: OnceLock::new(),
             transport: OnceLock::new(),
             operations: OnceLock::new(),
         })
@@ -126,8 +130,9 @@ impl Federation {
         let configured = Vec::from_iter(configured.filter_map(|(name, _)| ServerName::parse(name).ok()));
         let admitted = Arc::clone(&self.admitted);
         let admits = move |certificate: &CertificateDer<'_>| {
-            fingerprint(certificate).is_some_and(|found| admitted.read().contains(&found))
-                && !configured.iter().any(|name| names_server(certificate, name))
+            fingerprint(certificate).is_some_and(|found| {
+                admitted.read().get(&found).is_some_and(|end| *end > SystemClock.now_ms())
+            }) && !configured.iter().any(|name| names_server(certificate, name))
         };
         Ok(Some(Arc::new(self.key.server_config(admits, self.site_tls.clone())?).into()))
     }
@@ -135,7 +140,10 @@ impl Federation {
     /// Admits new invitations, and returns true if the sites differ from those with which the server has started.
     async fn awaits_restart(&self, engine: &Engine) -> Result<bool, Refusal> {
         let organisation = engine.read(Organisation::read).await?;
-        *self.admitted.write() = admitted(&organisation);
+        // Until the restart, a new site would be refused as a stranger, and so delete what it has of this one.
+        let mut known = organisation.clone();
+        known.members.retain(|server, _| self.organisation.current().any(|(name, _)| name == server));
+        *self.admitted.write() = admitted(&known);
         Ok(!organisation.current().eq(self.organisation.current()))
     }
 
@@ -143,7 +151,7 @@ impl Federation {
     pub fn follow_organisation(self: &Arc<Self>, node: &Node) {
         let federation = Arc::clone(self);
         let engine = node.engine.clone();
-        let members = node.members.clone();
+        let members = node.members.clone().inspect(|members| drop(self.members.set(members.clone())));
         tokio::spawn(async move {
             let round = || async {
                 if federation.awaits_restart(&engine).await? {
@@ -185,9 +193,14 @@ impl Federation {
             return Ok(crate::routes(None));
         }
         let engine = app.engine();
+        let client = self.client(config, engine.server_name())?;
+        client.memory.keep_only(|server| {
+            server == engine.server_name().as_str()
+                || client.settings.sites.iter().any(|entry| entry.site.server == server)
+        });
         let addresses = if self.has_listeners() { own_addresses(config) } else { Vec::new() };
         let witness = Witness::new(&self.seed, node.members.clone(), addresses);
-        let transport = Transport::new(engine.clone(), self.client(config, engine.server_name())?, witness);
+        let transport = Transport::new(engine.clone(), client, witness);
         app.set_federation(transport.clone());
         let probes = Arc::clone(&transport);
         tokio::spawn(async move { supervise("sites", || Arc::clone(&probes).run()).await });
@@ -220,7 +233,9 @@ impl Federation {
         config: &Config,
         request: ControlRequest,
     ) -> Result<Value, Refusal> {
-        let own = OwnSite { engine, config, key: &self.key };
+        let nodes = self.members.get().map(Members::nodes).unwrap_or_default();
+        let node_urls = nodes.into_iter().filter_map(|node| node.url).collect();
+        let own = OwnSite { engine, config, key: &self.key, node_urls };
         match request {
             ControlRequest::FederationStatus => self.status(engine).await,
             ControlRequest::SiteInvite { description } => {
@@ -229,6 +244,7 @@ impl Federation {
             ControlRequest::SiteJoin { token, description } => {
                 own.join(&token, description).await.map(|()| json!({}))
             }
+            ControlRequest::SiteUpdate { description } => own.update(description).await.map(|()| json!({})),
             ControlRequest::SiteRemove { server } => own.remove(server).await.map(|()| json!({})),
             ControlRequest::RoomRepair { room } => self.repair_room(engine, &room).await,
             request => request.handle(engine, config).await,
@@ -258,9 +274,14 @@ impl Federation {
     }
 }
 
-fn admitted(organisation: &Organisation) -> BTreeSet<String> {
-    let members = organisation.current().map(|(_, member)| &member.fingerprint);
-    members.chain(organisation.invitations.keys()).cloned().collect()
+fn admitted(organisation: &Organisation) -> BTreeMap<String, TimestampMs> {
+    let invited = organisation
+        .invitations
+        .iter()
+        .map(|(fingerprint, invitation)| (fingerprint.clone(), invitation.expires_at));
+    invited
+        .chain(organisation.current().map(|(_, member)| (member.fingerprint.clone(), TimestampMs::MAX)))
+        .collect()
 }
 
 /// Adds compression to all routes if a site has a slow link.

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use alphorn_config::Config;
 use alphorn_host::control::execute;
-use alphorn_host::data_dir::write_file;
+use alphorn_host::data_dir::{read_text, write_file};
 use alphorn_host::output::Output;
 use alphorn_host::services::{self, Services};
 use alphorn_host::show::{items, text};
@@ -125,12 +125,26 @@ impl EdgeOptions {
 
         let listen = self.listen.map(|address| format!("--listen={address}"));
         let arguments = Vec::from_iter(self.routes.iter().map(Route::to_string).chain(listen)).join(" ");
+        let before = read_text(Path::new(ENVIRONMENT_FILE))?.unwrap_or_default();
+        let before = before
+            .trim_start_matches("ARGUMENTS=")
+            .split_whitespace()
+            .filter_map(|word| word.parse::<Route>().ok());
+        let dropped = Vec::from_iter(
+            before
+                .filter(|old| self.routes.iter().all(|new| new.host != old.host))
+                .map(|old| old.to_string()),
+        );
         write_file(Path::new(ENVIRONMENT_FILE), format!("ARGUMENTS={arguments}\n").as_bytes(), 0o644)?;
         services.stop(SERVICE)?;
         services.start(SERVICE)?;
 
-        output.print(&json!({ "service": SERVICE }), |_| {
-            format!("The edge was started. `journalctl --unit {SERVICE}` shows which sites have connected, or why it has stopped.\n")
+        output.print(&json!({ "service": SERVICE, "dropped": dropped }), |_| {
+            let warnings = dropped.iter().map(|route| format!("It no longer serves {route}. If that is wrong, add it to the command.\n"));
+            format!(
+                "The edge was started. `journalctl --unit {SERVICE}` shows which sites have connected, or why it has stopped.\n{}",
+                String::from_iter(warnings)
+            )
         })
     }
 }

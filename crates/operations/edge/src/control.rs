@@ -1,5 +1,7 @@
 //! Adds and removes the edges of this site.
 
+use std::net::Ipv4Addr;
+
 use alphorn_config::Config;
 use alphorn_engine::Engine;
 use alphorn_federation::config::host_and_port;
@@ -56,9 +58,14 @@ fn own_route(config: &Config) -> Result<Route, Refusal> {
 /// Accepts a host, an IP address or a URL. The port is that of the public address, unless it has one.
 fn with_port(text: &str, port: u16) -> Result<String, Refusal> {
     let text = text.trim().trim_start_matches("https://").trim_end_matches('/').to_ascii_lowercase();
+    let is_partial = |host: &str| {
+        host.chars().all(|c| c.is_ascii_digit() || c == '.') && host.parse::<Ipv4Addr>().is_err()
+    };
     let spellings = [format!("{text}:{port}"), format!("[{text}]:{port}")];
-    let mut valid =
-        [text.clone()].into_iter().chain(spellings).filter(|address| host_and_port(address).is_some());
+    let mut valid = [text.clone()]
+        .into_iter()
+        .chain(spellings)
+        .filter(|address| host_and_port(address).is_some_and(|(host, _)| !is_partial(&host)));
     valid.next().ok_or_else(|| {
         Refusal::invalid_param(format!("expected the host name or IP address of the edge, found `{text}`"))
     })
@@ -124,6 +131,6 @@ mod tests {
         ] {
             assert_eq!(with_port(written, 443).unwrap(), meant);
         }
-        assert!(with_port("two words", 443).is_err());
+        assert!(with_port("two words", 443).is_err() && with_port("203.0.113", 443).is_err());
     }
 }

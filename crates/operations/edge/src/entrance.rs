@@ -1,5 +1,5 @@
 //! Takes the connections that arrive through an edge. They have limits of their own, so that a flood takes nothing from the people
-//! inside. An address that the edge claims never counts as one of the site's own networks.
+//! inside. An address that the edge claims never counts as a private one.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::net::{Ipv4Addr, SocketAddr};

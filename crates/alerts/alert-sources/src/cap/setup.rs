@@ -35,9 +35,10 @@ fn check(source: &CapSource) -> Result<(), Refusal> {
 }
 
 fn can_edit(reader: &Reader<'_>, access: &Access, source: &CapSource) -> Result<bool, ReadError> {
-    let severity =
-        reader.alert_template(&source.template)?.map_or(Severity::Information, |plan| plan.severity);
-    Ok(access.can_edit_cap_source(&source.template, severity))
+    let plan = reader.alert_template(&source.template)?;
+    let severity = plan.as_ref().map_or(Severity::Information, |plan| plan.severity);
+    Ok(access.can_edit_cap_source(&source.template, severity)
+        && plan.is_none_or(|plan| access.check_sites(&plan).is_ok()))
 }
 
 /// The result of saving a CAP source.

@@ -63,9 +63,10 @@ pub(super) fn authorise(
     access: &Access,
     source: &Source,
 ) -> Result<Severity, ReadError> {
-    let severity =
-        reader.alert_template(&source.template)?.map_or(Severity::Information, |plan| plan.severity);
+    let plan = reader.alert_template(&source.template)?;
+    let severity = plan.as_ref().map_or(Severity::Information, |plan| plan.severity);
     require(access.can_edit_source(source, severity), needs::SOURCE_EDITOR)?;
+    plan.iter().try_for_each(|plan| access.check_sites(plan))?;
     Ok(access.roles.sender.unwrap_or(severity))
 }
 

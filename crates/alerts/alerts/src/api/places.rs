@@ -106,7 +106,7 @@ fn check_button(reader: &Reader<'_>, access: &Access, place: &Place) -> Result<(
     let plan = reader.alert_template(id)?.ok_or_else(|| Refusal::invalid_param("unknown template"))?;
     let refusal =
         || Refusal::forbidden("this needs the alert role sender for the template of this button").into();
-    if access.can_send(plan.severity, Some(id)) { Ok(()) } else { Err(refusal()) }
+    if access.can_send(plan.severity, Some(id)) { Ok(access.check_sites(&plan)?) } else { Err(refusal()) }
 }
 
 fn check_place(reader: &Reader<'_>, id: &str, place: &Place) -> Result<(), ReadError> {

@@ -116,13 +116,16 @@ async fn change(session: Session, id: String, plan: Option<Plan>) -> Result<Empt
         if let Some(plan) = &plan {
             check_plan(reader, &user, plan, stored.as_ref())?;
         }
+        let allows_both = |allows: &dyn Fn(&Plan) -> bool| {
+            plan.iter().chain(&stored).all(|plan| allows(plan) && access.check_sites(plan).is_ok())
+        };
         // A source sends its template without a sender, so changing that is like changing the source.
         for using in reader.alert_sources()?.iter().filter(|using| using.source.template == id) {
             if plan.is_none() {
                 return Err(conflict(&format!("the source `{}` uses this template", using.id)).into());
             }
             require(
-                plan.iter().chain(&stored).all(|plan| access.can_edit_source(&using.source, plan.severity)),
+                allows_both(&|plan| access.can_edit_source(&using.source, plan.severity)),
                 needs::SOURCE_EDITOR,
             )?;
         }
@@ -131,7 +134,7 @@ async fn change(session: Session, id: String, plan: Option<Plan>) -> Result<Empt
                 return Err(conflict(&format!("the CAP source `{}` uses this template", using.id)).into());
             }
             require(
-                plan.iter().chain(&stored).all(|plan| access.can_edit_cap_source(&id, plan.severity)),
+                allows_both(&|plan| access.can_edit_cap_source(&id, plan.severity)),
                 needs::SOURCE_EDITOR,
             )?;
         }
@@ -145,10 +148,7 @@ async fn change(session: Session, id: String, plan: Option<Plan>) -> Result<Empt
                 ))
                 .into());
             }
-            require(
-                plan.iter().chain(&stored).all(|plan| access.can_send(plan.severity, Some(&id))),
-                needs::TEMPLATE_SENDER,
-            )?;
+            require(allows_both(&|plan| access.can_send(plan.severity, Some(&id))), needs::TEMPLATE_SENDER)?;
         }
         if let Some(alarm) = &alarm {
             if plan.is_none() {
@@ -156,10 +156,7 @@ async fn change(session: Session, id: String, plan: Option<Plan>) -> Result<Empt
                     conflict(&format!("the alarm number {} raises this template", alarm.number)).into()
                 );
             }
-            require(
-                plan.iter().chain(&stored).all(|plan| access.can_send(plan.severity, Some(&id))),
-                needs::TEMPLATE_SENDER,
-            )?;
+            require(allows_both(&|plan| access.can_send(plan.severity, Some(&id))), needs::TEMPLATE_SENDER)?;
         }
         if stored.is_none() && reader.alert_templates(TEMPLATES_MAX)?.len() == TEMPLATES_MAX {
             return Err(conflict("there are too many templates: delete some of them").into());

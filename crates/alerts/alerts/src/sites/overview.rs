@@ -15,6 +15,7 @@ use crate::people::Person;
 use crate::plan::{self, TEMPLATES_MAX};
 use crate::queries::Queries as _;
 use crate::service::Alerts;
+use crate::visitors::{missing_in_groups, needed_at};
 
 const HOUR_MS: TimestampMs = 3_600_000;
 const CHECK: &str = "copies";
@@ -143,12 +144,32 @@ fn plan_from(alerts: &Alerts, server: &str, plan: &Plan) -> Plan {
 /// Reports copies that are old, and templates that name what another site has deleted.
 pub(crate) async fn check(alerts: Alerts) -> Result<Vec<Finding>, Refusal> {
     let copies = alerts.settings.copies.all();
-    if copies.is_empty() {
-        return Ok(Vec::new());
-    }
+    let missing = alerts.read(missing_in_groups).await?.map(|user| {
+        let found =
+            format!("alerts skip {user}, who is in a group here, but not in the directory of that site");
+        Finding::warning(CHECK, found, "if the person has left, remove them from the group").about("groups")
+    });
+    let mut findings = Vec::from_iter(missing);
+    let Some(federation) = alerts.federation() else { return Ok(findings) };
     let templates = alerts.read(|reader| Ok(reader.alert_templates(TEMPLATES_MAX)?)).await?;
 
-    let mut findings = Vec::new();
+    for server in federation
+        .sites()
+        .iter()
+        .map(|site| site.server.to_string())
+        .filter(|server| !copies.contains_key(server))
+    {
+        let name = server.clone();
+        let needs = alerts.read(move |reader| needed_at(reader, &name)).await?;
+        if let Some(Target::Person(user)) = needs.iter().find(|target| matches!(target, Target::Person(_))) {
+            let found = format!(
+                "a group, rota or template names {user}, but there is no copy of {server}, which may refuse alerts"
+            );
+            let remedy = "let that site join the organisation, upgrade it, or choose other people";
+            findings.push(Finding::warning(CHECK, found, remedy).about(&server).about("missing"));
+        }
+    }
+
     for (server, (copy, copied_at)) in copies {
         let hours = alerts.engine.now_ms().saturating_sub(copied_at) / HOUR_MS;
         let finding = match hours {

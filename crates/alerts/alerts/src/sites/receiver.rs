@@ -105,6 +105,7 @@ async fn preview(
         let unknown = unknown_targets(reader, audience.audience.iter())?;
         let mut preview = Preview::of(reader, &alerts, &audience)?;
         preview.unknown = unknown;
+        preview.visitors.extend(visitors::resolve(reader, &audience.audience, alerts.engine.now_ms())?);
         Ok(preview)
     });
     Ok(Json(read.await?))
@@ -137,7 +138,7 @@ impl Mirror {
         // A sender with an older version does not alert visitors.
         let has_visitors = !self.visitors(reader, &[self.now])?.is_empty();
         first.has_sites = has_visitors && self.state.level >= SIXTH;
-        if first.is_empty() && (has_visitors || !unknown.is_empty()) {
+        if (has_visitors && !first.has_sites) || (first.is_empty() && !unknown.is_empty()) {
             // Somebody here has to find out who was meant.
             first.people.extend(duty_officer.clone());
         }

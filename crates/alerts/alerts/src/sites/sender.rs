@@ -28,7 +28,7 @@ use crate::{
     audience::RECIPIENTS_MAX,
     message::{headline, severity_label},
     people::{Person, is_active},
-    plan::NOTE_CHARS_MAX,
+    plan::{NOTE_CHARS_MAX, TARGETS_MAX},
     service::Alerts,
     texts::{DeliveryTexts, Texts},
 };
@@ -105,9 +105,16 @@ fn state_for(
 ) -> Result<AlertState, ReadError> {
     let step = |step: &Step| Step { audience: targets_at(&step.audience, &link.site), ..step.clone() };
     let mut steps: Vec<Step> = alert.plan.steps.iter().skip(link.first_step).map(step).collect();
-    // The first step needs an audience.
-    if let Some(first) = steps.first_mut().filter(|first| first.audience.is_empty()) {
-        first.audience.extend(link.visitors.first().cloned().map(Target::Person));
+    // The first step needs an audience, and a site with version 1.1 alerts only those whom it names.
+    if let Some(first) = steps.first_mut() {
+        let named = link
+            .visitors
+            .iter()
+            .cloned()
+            .map(Target::Person)
+            .filter(|person| !first.audience.contains(person));
+        let named = Vec::from_iter(named.take(TARGETS_MAX.saturating_sub(first.audience.len())));
+        first.audience.extend(named);
     }
 
     let mut visitors = Vec::new();
@@ -166,13 +173,21 @@ async fn exchange(alerts: &Alerts, id: &str, site: &str) -> Result<Round, Refusa
             }
         };
     // Before the report, which could make the alert complete without them.
-    add_visitors(alerts, id, visitors).await?;
+    let mut skipped = add_visitors(alerts, id, visitors).await?;
+    let is_left_out =
+        |user: &&String| is_complete && recipients.iter().all(|recipient| recipient.user != **user);
+    skipped.extend(
+        state.visitors.iter().filter(is_left_out).filter(|_| alert.is_open(now) && !alert.filled).cloned(),
+    );
 
     // A site can name only what it was sent.
     let can_store = state.level >= SIXTH;
     let sent = crate::plan::targets(&state.plan);
     let mut unknown = Vec::from_iter(sent.filter(|target| can_store && named.contains(target)).cloned());
     unknown.dedup();
+    let skipped =
+        skipped.into_iter().map(Target::Person).filter(|person| can_store && !unknown.contains(person));
+    unknown.extend(Vec::from_iter(skipped.take(TARGETS_MAX)));
 
     // The board then shows that an older site is not up to date.
     state.progress.updates = state.progress.updates.filter(|_| takes_updates || is_closed);

@@ -9,7 +9,7 @@ use alphorn_model::alert::{Channel, Severity, Stage};
 use alphorn_model::fact::{AlertFact, AlertProgressFact};
 use alphorn_model::feature_level::SIXTH;
 use alphorn_model::site_alert::{CopiedRecipient, SiteProblem, StandIn};
-use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs};
+use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs, UserId};
 use alphorn_store::Reader;
 
 use super::{department_at, one_line, progress, targets_at};
@@ -37,7 +37,9 @@ pub(super) async fn stand_in(
         && link.has_reported
         && link.recipients > 0;
     let has_lasted = link.problem.as_ref().is_some_and(|(.., since)| now.abs_diff(*since) >= PATIENCE_MS);
-    let is_due = link.stand_in.is_none_or(|done| done.steps < steps) && (!is_current || has_lasted);
+    // After a call was filled and has opened again, those who were released are needed again.
+    let rounds = steps + usize::from(alert.stand_downs);
+    let is_due = link.stand_in.is_none_or(|done| done.steps < rounds) && (!is_current || has_lasted);
     if !is_due || problem == SiteProblem::NotAllowed || !alert.is_open(now) || alert.filled {
         return Ok(());
     }
@@ -72,10 +74,10 @@ pub(super) async fn stand_in(
         };
         vec![AlertProgressFact::StoodIn(Box::new(stand_in))]
     };
-    for part in people.chunks(PEOPLE_PER_FACT) {
+    for part in people.chunks(PEOPLE_PER_FACT).filter(|_| !channels(alert, link).is_empty()) {
         alerts.record(fact(0, part)).await?;
     }
-    alerts.record(fact(steps, &[])).await
+    alerts.record(fact(rounds, &[])).await
 }
 
 fn audience(copy: &SiteCopy, alert: &Alert, link: &SiteLink) -> BTreeSet<String> {
@@ -84,12 +86,14 @@ fn audience(copy: &SiteCopy, alert: &Alert, link: &SiteLink) -> BTreeSet<String>
     people.chain(link.visitors.iter().cloned()).collect()
 }
 
-/// This site cannot chat with those people. So an alert that would only have used chat becomes a text message, unless it can wait.
+/// This site cannot chat with those people. So an alert that would only have used chat becomes a text message, unless it can wait, or
+/// must make no sound.
 fn channels(alert: &Alert, link: &SiteLink) -> Vec<Channel> {
     let taken = || alert.plan.steps.iter().take(alert.steps_at.len()).skip(link.first_step);
     let mut channels =
         Vec::from_iter(CHANNELS.into_iter().filter(|channel| taken().any(|step| step.uses(*channel))));
     if alert.plan.severity != Severity::Information
+        && !alert.plan.silent
         && channels.iter().all(|channel| *channel == Channel::Email)
     {
         channels.push(Channel::Sms);
@@ -163,15 +167,31 @@ pub(super) fn addition(
     Ok((!added.is_empty()).then_some(Fact::Alert(AlertFact::RecipientsAdded { added })))
 }
 
-/// Adds the people of this or a third site who belong to the audience at another one.
-pub(super) async fn add_visitors(alerts: &Alerts, id: &str, people: Vec<String>) -> Result<(), Refusal> {
+/// Adds the people of this or a third site who belong to the audience at another one. Returns those who are unknown here. The duty
+/// officer is alerted in their place, and has to find out who was meant.
+pub(super) async fn add_visitors(
+    alerts: &Alerts,
+    id: &str,
+    mut people: Vec<String>,
+) -> Result<Vec<String>, Refusal> {
     if people.is_empty() {
-        return Ok(());
+        return Ok(people);
     }
+    people.truncate(VISITORS_MAX);
+
     let id = id.to_owned();
     let decision = alerts.engine.decide(Aggregate::Alert(id.clone()), move |reader| {
-        let fact = reader.alert(&id)?.map(|alert| addition(reader, &alert, &people)).transpose()?;
-        Ok((Vec::from_iter(fact.flatten()), ()))
+        let Some(alert) = reader.alert(&id)? else { return Ok((Vec::new(), Vec::new())) };
+        let mut unknown = Vec::new();
+        for user in people.iter().filter(|user| UserId::parse(user.as_str()).is_ok()) {
+            if reader.recipient(&id, user)?.is_none() && !is_colleague(reader, user)? {
+                unknown.push(user.clone());
+            }
+        }
+
+        let officer = unknown.first().map(|_| alert.duty_officer().to_owned());
+        let wanted = Vec::from_iter(officer.into_iter().chain(people.iter().cloned()));
+        Ok((Vec::from_iter(addition(reader, &alert, &wanted)?), unknown))
     });
     decision.await
 }

@@ -126,6 +126,11 @@ impl Admin {
             for user in &add {
                 let is_visitor =
                     reader.site_person(user.as_str())?.is_some() && reader.feature_level()? >= SIXTH;
+                if !is_visitor && reader.account(user.as_str())?.is_none() {
+                    let message =
+                        format!("account not found: {user}; write somebody of another site as @name:server");
+                    return Err(Refusal::not_found(message).into());
+                }
                 if !is_visitor && find_active_account(reader, user.as_str())?.guest {
                     return Err(Refusal::invalid_param("guests cannot belong to a group").into());
                 }

@@ -419,17 +419,12 @@ impl Cluster {
         for seq in first..=last {
             let message =
                 retry(RETRY_TIMEOUT, || stream.get_raw_message(seq)).await.map_err(cluster_error)?;
-            let record = match serde_json::from_slice(&message.payload) {
-                Ok(record) => record,
-                // Records that no node wrote are ignored.
-                Err(_)
-                    if Claim::from_message(&self.settings().keys, &message.headers, &message.payload)
-                        .is_none() =>
-                {
-                    continue;
-                }
-                Err(error) => return Err(cluster_error(format!("record {seq} is invalid: {error}"))),
-            };
+            // Records that no node wrote are ignored.
+            if Claim::from_message(&self.settings().keys, &message.headers, &message.payload).is_none() {
+                continue;
+            }
+            let record = serde_json::from_slice(&message.payload)
+                .map_err(|error| cluster_error(format!("record {seq} is invalid: {error}")))?;
             each(LostRecord { seq, record, body: message.payload });
         }
         Ok(LostRecords { replicated: first - 1, last })

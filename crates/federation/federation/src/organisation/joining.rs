@@ -21,7 +21,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::{Invitation, Member, Organisation, check_finalised, edges};
-use crate::config::{FederationConfig, host_and_port, own_addresses};
+use crate::config::{ENTRIES_MAX, FederationConfig, host_and_port, own_addresses};
 use crate::connection::{Connector, Route, describe};
 use crate::pinning::{PinnedKey, fingerprint, host_of, is_fingerprint};
 use crate::tls::ClientCertificate;
@@ -95,6 +95,8 @@ pub(crate) struct OwnSite<'a> {
     pub(crate) engine: &'a Engine,
     pub(crate) config: &'a Config,
     pub(crate) key: &'a PinnedKey,
+    /// Where browsers reach the nodes of its cluster.
+    pub(crate) node_urls: Vec<String>,
 }
 
 impl OwnSite<'_> {
@@ -113,11 +115,16 @@ impl OwnSite<'_> {
         let before = organisation.members.get(server.as_str());
         let mut addresses = description.addresses;
         if addresses.is_empty() {
-            addresses = [own_addresses(self.config), edges].concat();
+            let own = || [own_addresses(self.config), edges].concat();
+            addresses = before.map_or_else(own, |before| before.addresses.clone());
         }
 
         let section = self.config.section::<FederationConfig>();
         let name = description.name.or_else(|| Some(before?.name.clone())).or_else(|| section.name.clone());
+        let mut urls = Vec::from_iter(self.config.public_base_url.iter().chain(&self.node_urls).cloned());
+        urls.dedup();
+        urls.truncate(ENTRIES_MAX.saturating_sub(section.labels.len()));
+
         let signer = self.engine.signer();
         let member = Member {
             name: name.unwrap_or_else(|| server.to_string()),
@@ -125,7 +132,7 @@ impl OwnSite<'_> {
             addresses,
             keys: [(signer.key_id().to_owned(), signer.public_key_base64())].into(),
             labels: section.labels.clone(),
-            urls: Vec::from_iter(self.config.public_base_url.clone()),
+            urls,
             is_removed: false,
         };
         member.check(server.as_str()).map(|()| member)
@@ -170,13 +177,28 @@ impl OwnSite<'_> {
         let inviter = token.fingerprint.clone();
         Organisation::change(self.engine, (Actor::command_line(), "sites.join"), move |organisation| {
             // The administrator has chosen that site, even if it was removed here before.
-            organisation.members.retain(|_, known| known.fingerprint != inviter);
+            let has_its_name = |server: &String| members.get(server).is_some_and(|one| one.fingerprint == inviter);
+            organisation.members.retain(|server, known| known.fingerprint != inviter && !(known.is_removed && has_its_name(server)));
             organisation.members.insert(request.server.clone(), request.member.clone());
             organisation.introduce(&members);
 
             let has_inviter = organisation.current().any(|(_, member)| member.fingerprint == inviter);
             let message = "another site has the name of the inviting one here: remove it with `alphorn site remove`, and join again";
             has_inviter.then_some(()).ok_or_else(|| Refusal::forbidden(message))
+        })
+        .await
+        .map(drop)
+    }
+
+    /// `alphorn site update`
+    pub(crate) async fn update(&self, description: Description) -> Result<(), Refusal> {
+        let own = self.entry(description).await?;
+        let server = self.engine.server_name().to_string();
+        Organisation::change(self.engine, (Actor::command_line(), "sites.update"), move |organisation| {
+            let alone =
+                || Refusal::forbidden("this server is no site of an organisation: see `alphorn site invite`");
+            organisation.members.get_mut(&server).ok_or_else(alone)?.clone_from(&own);
+            Ok(())
         })
         .await
         .map(drop)
@@ -190,13 +212,20 @@ impl OwnSite<'_> {
             ));
         }
 
+        let own = self.engine.server_name().to_string();
         Organisation::change(self.engine, (Actor::command_line(), "sites.remove"), move |organisation| {
-            let unknown = || {
-                Refusal::not_found(format!(
-                    "{server} has not joined with a token: see `alphorn federation status`"
-                ))
+            let is_meant = |(name, member): &(&String, &Member)| {
+                [name, &&member.name].iter().any(|name| name.eq_ignore_ascii_case(&server))
             };
-            organisation.members.get_mut(&server).ok_or_else(unknown)?.is_removed = true;
+            let others = || organisation.current().filter(|(name, _)| **name != own);
+            let Some(name) = others().find(is_meant).map(|(name, _)| name.clone()) else {
+                let names = Vec::from_iter(others().map(|(name, _)| name.as_str())).join(", ");
+                let names = if names.is_empty() { "none" } else { &names };
+                return Err(Refusal::not_found(format!(
+                    "{server} is no other site that has joined with a token; those are: {names}"
+                )));
+            };
+            organisation.members.entry(name).and_modify(|member| member.is_removed = true);
             Ok(())
         })
         .await
@@ -280,6 +309,8 @@ pub(crate) async fn admit(
         (Actor::server(), "sites.admit"),
         move |organisation| {
             let is_taken = organisation.is_taken(&server, &member);
+            let has_namesake =
+                organisation.current().any(|(name, other)| *name != server && other.name == member.name);
             let invitation = organisation.invitations.get_mut(&invited).filter(|invitation| {
                 invitation.expires_at > now
                     && invitation.used_by.as_ref().is_none_or(|user| *user == member.fingerprint)
@@ -290,6 +321,13 @@ pub(crate) async fn admit(
                     "it knows another site named {server}: if that is gone, run `alphorn site remove {server}` at all sites"
                 );
                 return Err(Refusal::forbidden(message));
+            }
+
+            if has_namesake {
+                return Err(Refusal::forbidden(format!(
+                    "another site is called {}: choose another `--name`",
+                    member.name
+                )));
             }
 
             // Whoever was removed since must not return with the same token.

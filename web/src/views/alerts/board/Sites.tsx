@@ -26,7 +26,7 @@ export function Sites({ sites }: { sites: Board["sites"] }) {
                         {copied_at && <AsOf time={copied_at} />}
                     </p>
                 )}
-                {problem === "unreachable" && (has_alert || !alerted_from_here) && (
+                {problem === "unreachable" && (has_alert || !alerted_from_here || !copied_at) && (
                     <p className="sm">{t(has_alert ? "alerts.siteContinues" : "alerts.siteLacksAlert")}</p>
                 )}
                 {problem === "refused" && (

@@ -62,7 +62,8 @@ export function Reach({ preview, isSilent }: { preview: ServerData<Schemas["Prev
                             <Name of={name} className="b" /> · {t(SITE_PROBLEM_LABELS[problem])}.{" "}
                             {copied_at && problem !== "not_allowed" ? (
                                 <>
-                                    {t("alerts.siteFromCopy")} <AsOf time={copied_at} />.
+                                    {t(isSilent ? "alerts.siteFromCopySilent" : "alerts.siteFromCopy")}{" "}
+                                    <AsOf time={copied_at} />.
                                 </>
                             ) : (
                                 t("alerts.siteNotCounted")
