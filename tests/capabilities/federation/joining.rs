@@ -79,7 +79,7 @@ async fn sites_join_with_one_token_each_learn_of_each_other_and_stay_removed() {
     assert!(run(&hospital, "site remove home").await.unwrap_err().contains("clinic.test, home.test"));
     run(&hospital, "site remove home.test").await.unwrap();
     wait_for_links(&hospital, &["clinic.test"]).await;
-    assert_eq!(copies().await, 1);
-    assert_eq!(std::fs::read_dir(hospital.data_dir().join("site-copies")).unwrap().count(), 1);
+    let files = || std::fs::read_dir(hospital.data_dir().join("site-copies")).unwrap().count();
+    until("the copy is deleted", async || copies().await == 1 && files() == 1).await;
     assert!(!hospital.log_text().contains("waiting for the database to close"));
 }

@@ -214,17 +214,23 @@ async fn a_role_is_limited_to_a_site_and_a_rehearsal_cuts_one_off() {
     try_raise(&sender, json!({ "plan": plan_for("Fire", &[at(HOSPITAL, "")]) }))
         .await
         .expect_error(403, "M_FORBIDDEN");
-    let nested = at(CLINIC, &format!("/person/{}", group.officers[HOSPITAL].user_id));
-    try_raise(&sender, json!({ "plan": plan_for("Fire", &[nested]) })).await.expect_error(403, "M_FORBIDDEN");
+    let remote = group.sites[CLINIC].register("remote").await;
+    command(
+        &group.sites[CLINIC],
+        &format!("roles remote --sender critical --site {}", Sites::name(HOSPITAL)),
+    )
+    .await;
+    let nested = at(HOSPITAL, &format!("/person/{}", staff.user_id));
+    try_raise(&remote, json!({ "plan": plan_for("Fire", &[nested]) })).await.expect_error(403, "M_FORBIDDEN");
     raise(&sender, plan("Fire")).await;
     answer(&staff, "Fire").await;
 
     let tester = &group.officers[HOSPITAL];
-    wait_for_copy(tester, "/readiness/people", json!(3)).await;
+    wait_for_copy(tester, "/readiness/people", json!(4)).await;
     let words = ["outage", "rehearse", "--cut-off", &Sites::name(CLINIC), "--json"];
     let output = group.sites[HOSPITAL].run_async(&words).await;
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
-    assert_eq!(json!([report["cut_off"], report["people"]]), json!([Sites::name(CLINIC), 4]), "{report}");
+    assert_eq!(json!([report["cut_off"], report["people"]]), json!([Sites::name(CLINIC), 5]), "{report}");
     assert!(group.numbers_texted(HOSPITAL, "").contains(&number(1)));
     assert!(!staff.get(&format!("{ALERTS}/inbox")).await.expect_ok().to_string().contains("rehearsal"));
 }
@@ -244,14 +250,12 @@ async fn people_who_were_released_during_a_cut_are_called_back_and_a_silent_aler
     );
     call["needed"] = json!(1);
     let alert = raise(sender, call).await;
-    let calls = || {
-        group.numbers_texted(CLINIC, "CRITICAL: Surgery").into_iter().filter(|to| *to == number(2)).count()
-    };
-    until("the first text message", async || calls() == 1).await;
+    let is_texted = |headline| group.numbers_texted(CLINIC, headline).contains(&number(2));
+    until("the first text message", async || is_texted("CRITICAL: Surgery")).await;
     for choice in [1, 2] {
         own.put(&format!("{alert}/answer"), json!({ "choice": choice })).await.expect_ok();
     }
-    until("the second text message", async || calls() == 2).await;
+    until("the second text message", async || is_texted("CRITICAL (repeated): Surgery")).await;
 
     let mut lockdown = plan("Lockdown");
     lockdown["silent"] = json!(true);

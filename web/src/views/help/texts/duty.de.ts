@@ -14,6 +14,7 @@ export const topics: DutyTopics = {
         notes: [
             "Ohne Verbindung wird ein Alarm nicht später von selbst gesendet. Bleibt die Bestätigung aus, senden Sie ihn im selben Formular erneut: Niemand wird doppelt alarmiert.",
             "{alerts.testWithMe} sendet eine Übung nur an Sie.",
+            "Hat Ihre Organisation mehrere Standorte, erreichen Sie mit {alerts.everybodyAtAllSites} alle. Ist eine Verbindung unterbrochen, alarmiert Ihr Standort die Personen dort selbst. Prüfen Sie dann, wer nicht erreicht wurde.",
         ],
     },
     board: {

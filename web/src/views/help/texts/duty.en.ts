@@ -14,6 +14,7 @@ export const topics: DutyTopics = {
         notes: [
             "Without a connection, an alert is not sent later by itself. If it isn’t confirmed, send it again from the same form: nobody is alerted twice.",
             "{alerts.testWithMe} sends a drill to you alone.",
+            "If your organisation has several sites, choose {alerts.everybodyAtAllSites} to reach them all. While a link is cut, your site alerts those people itself: check the board for whom it has missed.",
         ],
     },
     board: {

@@ -14,6 +14,7 @@ export const topics: DutyTopics = {
         notes: [
             "Sans connexion, une alerte ne part pas d’elle-même plus tard. Si elle n’est pas confirmée, renvoyez-la depuis le même formulaire : personne n’est alerté deux fois.",
             "{alerts.testWithMe} n’envoie un exercice qu’à vous.",
+            "Si votre organisation a plusieurs sites, choisissez {alerts.everybodyAtAllSites} pour les atteindre tous. Si une liaison est coupée, votre site alerte lui-même ces personnes. Vérifiez alors qui n’a pas été atteint.",
         ],
     },
     board: {

@@ -14,6 +14,7 @@ export const topics: DutyTopics = {
         notes: [
             "Senza connessione un allarme non parte da solo più tardi. Se non viene confermato, invialo di nuovo dallo stesso modulo: nessuno viene allertato due volte.",
             "{alerts.testWithMe} invia un’esercitazione soltanto a te.",
+            "Se la tua organizzazione ha più sedi, scegli {alerts.everybodyAtAllSites} per raggiungerle tutte. Se un collegamento è interrotto, la tua sede allerta direttamente quelle persone. Controlla allora chi non è stato raggiunto.",
         ],
     },
     board: {
