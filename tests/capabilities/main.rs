@@ -46,6 +46,7 @@ mod join_and_leave_rooms;
 mod keep_passwords;
 mod keep_records;
 mod leave_rooms;
+mod let_people_in;
 mod let_time_pass;
 mod lock_accounts;
 mod manage_devices;

@@ -46,6 +46,7 @@ const IN_CI = [
     "duty-chats.mjs a question from before",
     "everyday.mjs colleagues talk",
     "everyday.mjs the sign-in page",
+    "entry.mjs",
     "evidence.mjs",
     "files.mjs a file that is sent offline",
     "first-start.mjs the setup page only accepts",

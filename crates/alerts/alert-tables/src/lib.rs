@@ -7,6 +7,7 @@ mod apply;
 mod cap;
 mod check_ins;
 mod deliveries;
+mod entry;
 mod follow_ups;
 mod holdings;
 mod incidents;
@@ -29,7 +30,9 @@ mod sources;
 mod state;
 mod webhooks;
 
-use alphorn_model::{Aggregate, Fact, Position, Record, Role, Seq, holding::HoldingKind};
+use alphorn_model::{
+    Aggregate, Fact, Position, Record, Role, Seq, fact::AlertSetupFact, holding::HoldingKind,
+};
 use alphorn_store::{Held, Reader, Result, Schema, TableSet, Write};
 
 pub use cap::StoredCapSource;
@@ -51,10 +54,11 @@ pub use webhooks::StoredWebhook;
 /// The queries, as methods of [`alphorn_store::Reader`].
 pub mod prelude {
     pub use crate::{
-        cap::CapQueries as _, deliveries::DeliveryQueries as _, incidents::IncidentQueries as _,
-        languages::LanguageQueries as _, merge::RecordQueries as _, providers::BudgetQueries as _,
-        recipients::RecipientQueries as _, rotas::RotaQueries as _, setup::SetupQueries as _,
-        sources::SourceQueries as _, state::AlertQueries as _, webhooks::WebhookQueries as _,
+        cap::CapQueries as _, deliveries::DeliveryQueries as _, entry::EntryQueries as _,
+        incidents::IncidentQueries as _, languages::LanguageQueries as _, merge::RecordQueries as _,
+        providers::BudgetQueries as _, recipients::RecipientQueries as _, rotas::RotaQueries as _,
+        setup::SetupQueries as _, sources::SourceQueries as _, state::AlertQueries as _,
+        webhooks::WebhookQueries as _,
     };
 }
 
@@ -79,6 +83,8 @@ impl TableSet for AlertTables {
         match fact {
             Fact::Alert(fact) => apply::apply_alert(write, fact),
             Fact::AlertProgress(fact) => apply::apply_progress(write, fact),
+            Fact::Account(fact) => entry::apply_account(write, fact),
+            Fact::AlertSetup(AlertSetupFact::EntryChanged(code)) => entry::set_code(write, code).map(drop),
             Fact::AlertSetup(fact) => setup::apply_setup(write, fact),
             Fact::Cap(fact) => cap::apply_cap(write, fact),
             Fact::Incident(fact) => incidents::apply_incident(write, fact),

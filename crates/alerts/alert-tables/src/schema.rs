@@ -5,7 +5,14 @@ use alphorn_store::Schema;
 pub(crate) const SCHEMA: Schema = Schema {
     tables: TABLES,
     with_row_id: &["alerts", "alert_recordings", "folder_items"],
-    personal: &["alert_contacts", "alert_roles", "folder_copies", "rota_feeds"],
+    personal: &[
+        "alert_contacts",
+        "alert_numbers",
+        "alert_roles",
+        "entry_codes",
+        "folder_copies",
+        "rota_feeds",
+    ],
     indexes: INDEXES,
 };
 
@@ -75,6 +82,9 @@ const TABLES: &[(&str, &str)] = &[
     ("alert_templates", "id TEXT PRIMARY KEY, content TEXT NOT NULL"),
     ("alert_roles", "user TEXT PRIMARY KEY, roles TEXT NOT NULL, proposal TEXT NOT NULL"),
     ("alert_contacts", "user TEXT PRIMARY KEY, contact TEXT NOT NULL"),
+    // When one of a person's numbers was last written, and the private one that was last imported.
+    ("alert_numbers", "user TEXT PRIMARY KEY, changed_at INTEGER NOT NULL, imported TEXT"),
+    ("entry_codes", "user TEXT PRIMARY KEY, hash TEXT, code TEXT NOT NULL"),
     ("alert_rooms", "user TEXT PRIMARY KEY, room INTEGER NOT NULL"),
     (
         "rotas",
@@ -199,6 +209,7 @@ CREATE INDEX IF NOT EXISTS alert_signals_active ON alert_signals (alert, source,
 CREATE INDEX IF NOT EXISTS duty_chats_by_asker ON duty_chats (rota, asker, pos);
 CREATE INDEX IF NOT EXISTS duty_chats_staffed ON duty_chats (rota, room) WHERE staffed = 1;
 CREATE INDEX IF NOT EXISTS roster_shifts_by_person ON roster_shifts (rota, person, ends);
+CREATE INDEX IF NOT EXISTS entry_codes_by_hash ON entry_codes (hash);
 CREATE INDEX IF NOT EXISTS rota_feeds_by_token ON rota_feeds (token_hash);
 CREATE INDEX IF NOT EXISTS webhook_deliveries_due ON webhook_deliveries (webhook, due, pos);
 CREATE INDEX IF NOT EXISTS webhook_deliveries_by_time ON webhook_deliveries (webhook, time);

@@ -143,6 +143,8 @@ pub(crate) fn apply_setup(write: &Write<'_>, fact: &AlertSetupFact) -> Result<()
             write.run(sql, [write.subject])?;
             write.run("INSERT OR REPLACE INTO folder_copies VALUES (?1, ?2, ?3)", (write.subject, device, to_json(copy)?))?
         }
+        // See `entry.rs`.
+        AlertSetupFact::EntryChanged(_) => 0,
         AlertSetupFact::RoomAssigned(room) => write.run(
             "INSERT OR REPLACE INTO alert_rooms SELECT ?1, nid FROM rooms WHERE room_id = ?2",
             (write.subject, room.as_str()),

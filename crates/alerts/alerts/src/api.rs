@@ -5,6 +5,7 @@ mod boards;
 mod channels;
 mod desktop_calls;
 mod desktops;
+mod entry;
 mod folder;
 mod inbox;
 mod lifecycle;
@@ -46,6 +47,7 @@ fn api(parts: &Parts) -> ApiBuilder {
         places::add,
         folder::add,
         readiness::add,
+        entry::add,
         meetings::add,
         add_texts,
     ];

@@ -25,6 +25,7 @@ mod desktop;
 mod desktop_hub;
 mod doctor;
 pub mod duty;
+mod entry;
 mod folder;
 pub mod follower;
 mod health;
@@ -122,6 +123,7 @@ pub async fn run(mut alerts: Alerts, parts: part::Parts) {
         follow(alerts, "rehearsals", Trigger::AlertFacts, || rehearsal::record_results(alerts)),
         supervise("alerts to sites", || sites::run(alerts)),
         sessions::watch(alerts),
+        entry::sender::run(alerts),
         follow(alerts, "alert rooms", Trigger::On(&alerts.role_changes), || rooms::prepare(alerts)),
         join_all(parts.iter().map(|part| part.follow(alerts))),
     );

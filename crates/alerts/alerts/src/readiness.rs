@@ -20,6 +20,7 @@ use crate::queries::Queries as _;
 use crate::{
     access::{Access, ROLE_HOLDERS_MAX},
     audience::resolve,
+    entry::newcomers::{Judge, Prospect},
     people::Person,
     plan::TEMPLATES_MAX,
     roles::is_alone,
@@ -83,6 +84,9 @@ pub(crate) struct Readiness {
     pub(crate) people: u32,
     /// Those with a valid session.
     pub(crate) signed_in: u32,
+    /// Those who have never signed in, and whom a text message could let in.
+    #[serde(default)]
+    pub(crate) could_be_let_in: u32,
     /// Those whom a notification, text message or call reaches. E-mail wakes nobody.
     pub(crate) ringing: u32,
     /// Those whom one reaches without the Internet.
@@ -124,7 +128,9 @@ impl Readiness {
         };
         let offline = reach.without_internet(locations::inside_ids(&readiness.services));
         let mut dry_run = DryRun::new(reader, &reach, offline, now);
+        let judge = Judge::new(reader, alerts)?;
         for user in &people {
+            readiness.could_be_let_in += u32::from(matches!(judge.prospect(user)?, Prospect::ByText(_)));
             let chat = reach.cause(reader, user, Channel::Chat)?;
             readiness.people += 1;
             readiness.signed_in += u32::from(!matches!(chat, Some(Cause::NoDevice | Cause::SessionEnded)));

@@ -89,7 +89,7 @@ const REPLY_LOCKS: usize = 64;
 /// What starts after the alert service. The references are weak, because sign-in raises alerts, too.
 struct Neighbours {
     federation: Option<Weak<dyn Federation>>,
-    policies: Option<Weak<dyn SignInRules>>,
+    rules: Option<Weak<dyn SignInRules>>,
 }
 
 /// Changes whenever a certain kind of fact is applied.
@@ -129,9 +129,9 @@ impl Alerts {
 
     /// Gives the service the connections to other sites and the policies for sessions, before requests are served.
     pub fn connect(&self, app: &App) {
-        let policies = app.sign_in_rules().filter(|rules| rules.has_policies()).map(Arc::downgrade);
+        let rules = app.sign_in_rules().map(Arc::downgrade);
         self.neighbours
-            .get_or_init(|| Neighbours { federation: app.federation().map(Arc::downgrade), policies });
+            .get_or_init(|| Neighbours { federation: app.federation().map(Arc::downgrade), rules });
     }
 
     pub(crate) fn conferences(&self) -> Option<Arc<dyn ConferenceHooks>> {
@@ -157,7 +157,11 @@ impl Alerts {
 
     /// The rules for signing in, if they can end sessions.
     pub(crate) fn policies(&self) -> Option<Arc<dyn SignInRules>> {
-        self.neighbours.get()?.policies.as_ref()?.upgrade()
+        self.sign_in_rules().filter(|rules| rules.has_policies())
+    }
+
+    pub(crate) fn sign_in_rules(&self) -> Option<Arc<dyn SignInRules>> {
+        self.neighbours.get()?.rules.as_ref()?.upgrade()
     }
 
     /// Reads for a follower. These reads have their own share of the store, and do not wait for other background work.

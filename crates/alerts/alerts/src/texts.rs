@@ -2,6 +2,7 @@
 
 alphorn_texts::fields!(pub Texts);
 alphorn_texts::fields!(DeliveryTexts);
+alphorn_texts::fields!(EntryTexts);
 alphorn_texts::fields!(HelpTexts);
 alphorn_texts::fields!(PhoneTexts);
 alphorn_texts::fields!(StandardAlerts);

@@ -62,6 +62,12 @@ pub trait SignInRules: Send + Sync + 'static {
     /// Returns true if a user has more rights than others, or must have more than a password.
     fn is_protected<'a>(&'a self, user: &'a OwnedUserId) -> BoxFuture<'a, Result<bool, Refusal>>;
 
+    /// Like [`SignInRules::is_protected`], within a read.
+    ///
+    /// # Errors
+    /// If the store fails.
+    fn reads_as_protected(&self, reader: &Reader<'_>, user: &str) -> Result<bool, ReadError>;
+
     /// Returns whether the user has confirmed an operation in the browser, or their password confirms it.
     /// Otherwise the refusal is the response of user-interactive authentication that leads to the browser.
     fn check_confirmation<'a>(

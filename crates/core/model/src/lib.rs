@@ -9,6 +9,7 @@ pub mod cluster_time;
 pub mod compliance;
 pub mod content_checks;
 pub mod data_map;
+pub mod entry;
 pub mod error;
 pub mod evidence;
 pub mod fact;

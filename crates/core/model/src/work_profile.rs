@@ -23,3 +23,7 @@ pub const EMAIL: &str = "io.alphorn.email";
 
 /// The language in which the person wants alerts, as a tag such as `fr` or `de-CH`.
 pub const LANGUAGE: &str = "io.alphorn.language";
+
+/// The key under which a staff list or a directory supplies a private mobile number. It is no field of the profile, and no colleague
+/// sees it.
+pub const PRIVATE_MOBILE: &str = "io.alphorn.private_mobile";

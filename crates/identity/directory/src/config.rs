@@ -121,6 +121,9 @@ pub(crate) struct Profile {
     pub(crate) phone: String,
     /// The extension on the phone system, for example `ipPhone`.
     pub(crate) extension: String,
+    /// The mobile number for alerts, which colleagues do not see, for example `homePhone`. It does not replace one that the person
+    /// has entered.
+    pub(crate) private_mobile: String,
     /// The department. By default `department` in Active Directory, otherwise `departmentNumber`.
     pub(crate) department: Option<String>,
     /// The job title.
@@ -136,6 +139,7 @@ impl Default for Profile {
             email: "mail".to_owned(),
             phone: "telephoneNumber".to_owned(),
             extension: String::new(),
+            private_mobile: String::new(),
             department: None,
             role: "title".to_owned(),
             site: "physicalDeliveryOfficeName".to_owned(),

@@ -6,7 +6,7 @@ use alphorn_model::{
     fact::{AccountFact, IdentityFact, ProvisioningFact},
     phone,
     provisioning::{DirectoryPerson, DirectorySource, EntryKind, PersonStatus},
-    work_profile::{DEPARTMENT, EMAIL, EXTENSION, PHONE, ROLE, SITE},
+    work_profile::{DEPARTMENT, EMAIL, EXTENSION, PHONE, PRIVATE_MOBILE, ROLE, SITE},
 };
 use alphorn_store::{Account, LinkedPerson, Reader};
 
@@ -23,8 +23,9 @@ pub(crate) const PEOPLE_MAX: usize = 100_000;
 
 pub(crate) const DISPLAY_NAME: &str = "displayname";
 
-/// The fields of the profile that a directory provides.
-pub(crate) const FIELDS: [&str; 7] = [DISPLAY_NAME, EMAIL, PHONE, DEPARTMENT, ROLE, SITE, EXTENSION];
+/// The fields that a directory provides. All but the last belong to the profile.
+pub(crate) const FIELDS: [&str; 8] =
+    [DISPLAY_NAME, EMAIL, PHONE, DEPARTMENT, ROLE, SITE, EXTENSION, PRIVATE_MOBILE];
 
 /// A change of an entry.
 #[derive(Debug, Clone)]
@@ -296,6 +297,14 @@ fn profile_facts(
     for key in FIELDS {
         let value = entry.fields.get(key);
         if value == old.and_then(|old| old.fields.get(key)) || (key == DISPLAY_NAME && value.is_none()) {
+            continue;
+        }
+        if key == PRIVATE_MOBILE {
+            let number = value.map(|text| phone::parse(text, country_code).unwrap_or_else(|_| text.clone()));
+            facts.push(Fact::Account(AccountFact::FieldImported {
+                key: key.to_owned(),
+                value: number.unwrap_or_default(),
+            }));
             continue;
         }
         // A damaged number stays as it is, so that the pages of alerts can say what is wrong.

@@ -110,6 +110,7 @@ fn ldap_client(ldap: &Ldap) -> anyhow::Result<LdapClient> {
             profile.role,
             profile.site,
             profile.extension,
+            profile.private_mobile,
         ],
         failed_binds_max: ldap.max_failed_binds,
         failed_bind_window_ms: u64::from(ldap.failed_bind_minutes) * 60_000,

@@ -213,6 +213,10 @@ impl SignInRules for Rules {
         self.0.engine.read(move |reader| service.is_protected(reader, &user)).boxed()
     }
 
+    fn reads_as_protected(&self, reader: &Reader<'_>, user: &str) -> Result<bool, ReadError> {
+        self.0.is_protected(reader, user)
+    }
+
     fn check_confirmation<'a>(
         &'a self,
         requester: &'a Requester,

@@ -57,6 +57,10 @@ export class AlertsApi {
         this.#call("PUT", `/${segment(id)}/receipt`, { seen: false, sound_blocked: isBlocked });
     setLocation = (id: string, text: string) => this.#call("PUT", `/${segment(id)}/location`, { text });
     recording = (id: string) => this.#call("GET", `/${segment(id)}/recording`);
+    entry = (query: URLSearchParams) => this.#call("GET", `/entry?${query}`);
+    openEntry = (opening: Schemas["NewOpening"]) => this.#call("PUT", "/entry", opening);
+    closeEntry = () => this.#call("DELETE", "/entry");
+    createEntryLink = (user: string) => this.#call("POST", `/entry/people/${segment(user)}/link`);
     contact = () => this.#call("GET", "/contact");
     setContact = (contact: Schemas["Contact"]) => this.#call("PUT", "/contact", contact);
 

@@ -20,6 +20,8 @@ export interface Session extends Tokens {
     shared: boolean;
     /** The session is new: all other data on this device belongs to an earlier session. */
     fresh?: boolean;
+    /** It began with the link for a newcomer, who may have no other way to sign in. */
+    isEntry?: boolean;
 }
 
 const SESSION_ENTRY = "session";
@@ -166,6 +168,12 @@ export async function saveSession(
     }
     const granted = { userId: user_id, deviceId: device_id, shared, tokens: { accessToken: access_token } };
     return storeSession(granted, credentials, again);
+}
+
+export async function markAsEntry(session: Session): Promise<Session> {
+    const marked = { ...session, isEntry: true };
+    await (await openVault()).put(SESSION_ENTRY, marked);
+    return marked;
 }
 
 export async function storeTokens(deviceId: string, tokens: Tokens): Promise<void> {

@@ -48,6 +48,7 @@ const REMINDERS = {
     password: { Icon: KeyRound, text: "security.remindOwnPassword", label: "security.next" },
     exposed: { Icon: KeyRound, text: "security.temporaryOpensKeys", label: "security.next" },
     passphrase: { Icon: KeyRound, text: "security.remindPassphrase", label: "security.next" },
+    guide: { Icon: KeyRound, text: "security.entryFinish", label: "security.next" },
     key: { Icon: KeyRound, text: "security.remindKey", label: "security.makeKey" },
 } as const;
 
@@ -117,7 +118,7 @@ function usePasswordQuestion(view: SecurityView, locks: LockView, busy: boolean)
 /** After the first sign-in on a device: new users see the setup guide, and others unlock the device if it is locked. */
 function useFirstRun(view: SecurityView, locks: LockView): void {
     const { state, isNewIdentity, lacksIdentity, canDecryptBackup } = view;
-    const { shared } = useClient().session;
+    const { shared, isEntry } = useClient().session;
     const waits = hasPasswordQuestion(view, locks);
     const until = useStore(postponedUntil);
     useEffect(() => {
@@ -128,8 +129,8 @@ function useFirstRun(view: SecurityView, locks: LockView): void {
         if (waits) return;
         if (lacksIdentity) securityDialog.set("key");
         else if (state === "unverified") securityDialog.set("this-device");
-        else if (isNewIdentity && !shared) securityDialog.set("guide");
-    }, [state, isNewIdentity, lacksIdentity, locks, until, shared, waits]);
+        else if (isNewIdentity && !shared && !isEntry) securityDialog.set("guide");
+    }, [state, isNewIdentity, lacksIdentity, locks, until, shared, isEntry, waits]);
     // Another device has unlocked this one.
     useEffect(() => {
         if (state !== "unverified" && canDecryptBackup && securityDialog.getSnapshot() === "this-device")
@@ -141,7 +142,9 @@ function useReminder(view: SecurityView, locks: LockView, open: boolean): void {
     const t = useTranslation();
     const client = useClient();
     const until = useStore(postponedUntil);
-    const reminder = reminderOf(view, locks);
+    // Somebody who was let in during an outage has work to do first.
+    const due = reminderOf(view, locks);
+    const reminder = due === "key" && client.session.isEntry ? "guide" : due;
     useEffect(() => {
         if (open || Date.now() < until || !reminder) return;
         const { Icon, text, label } = REMINDERS[reminder];

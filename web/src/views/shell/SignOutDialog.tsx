@@ -77,6 +77,7 @@ export default function SignOutDialog({ onClose }: { onClose: () => void }) {
             }
         >
             {hasUnsent && <UnsentList />}
+            {client.session.isEntry && <p className="notice urgent">{t("security.entrySignOut")}</p>}
             {(last || !hasUnsent) && <p>{t(text)}</p>}
             {saving === "failed" && (
                 <p className="notice urgent" role="alert">

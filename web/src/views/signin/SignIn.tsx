@@ -31,9 +31,11 @@ type Page =
     | { kind: "ask-code" }
     | { kind: "meeting" }
     | { kind: "scanned" }
+    | { kind: "enter"; code: string }
     | { kind: "phone"; shared: boolean }
     | InviteLink;
 
+const Enter = lazy(() => import("./Enter.tsx"));
 const PhoneSignIn = lazy(() => import("./PhoneSignIn.tsx"));
 const ScannedSignIn = lazy(() => language.loadNamespace("keys").then(() => import("./ScannedSignIn.tsx")));
 const GuestPage = lazy(() => language.loadNamespace("calls").then(() => import("../meetings/GuestPage.tsx")));
@@ -43,6 +45,8 @@ function firstPage(): Page {
     if (location.hash === "#/phone") return { kind: "phone", shared: isSharedComputer() };
     if (location.hash.startsWith("#/add/")) return { kind: "scanned" };
     if (location.hash.startsWith("#/meet/")) return { kind: "meeting" };
+    const code = /^#\/enter\/(\w+)/.exec(location.hash)?.[1];
+    if (code) return { kind: "enter", code };
     return parseInviteLink(location.hash) ?? { kind: "sign-in" };
 }
 
@@ -69,6 +73,7 @@ export default function SignIn({ ended, again }: { ended: boolean; again?: Sessi
     // The link stays in the address bar, and is opened after the sign-in.
     if (page.kind === "meeting") return <GuestPage key={location.hash} onSignIn={() => setPage({ kind: "sign-in" })} />;
     if (page.kind === "sign-in" || again) return <PasswordForm ended={ended} again={again} onPage={go} />;
+    if (page.kind === "enter") return <Enter key={page.code} code={page.code} onBack={() => go({ kind: "sign-in" })} />;
     if (page.kind === "scanned") return <ScannedSignIn key={location.hash} onBack={() => go({ kind: "sign-in" })} />;
     if (page.kind === "phone") return <PhoneSignIn shared={page.shared} onBack={() => go({ kind: "sign-in" })} />;
     return (

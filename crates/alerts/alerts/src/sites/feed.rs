@@ -86,7 +86,7 @@ pub(super) struct Feed {
 
 const fn is_copied(fact: &Fact) -> bool {
     match fact {
-        Fact::AlertSetup(AlertSetupFact::FolderCopied { .. }) => false,
+        Fact::AlertSetup(AlertSetupFact::FolderCopied { .. } | AlertSetupFact::EntryChanged(_)) => false,
         Fact::AlertSetup(_) | Fact::Group(_) | Fact::Rota(_) => true,
         Fact::Account(fact) => matches!(
             fact,
@@ -95,6 +95,7 @@ const fn is_copied(fact: &Fact) -> bool {
                 | AccountFact::Reactivated { .. }
                 | AccountFact::LockChanged { .. }
                 | AccountFact::ProfileChanged { .. }
+                | AccountFact::FieldImported { .. }
         ),
         _ => false,
     }

@@ -105,8 +105,10 @@ impl Follower<'_> {
         let is_new = !copies.confirm(&self.stored.server, now);
         if is_new || has_changed || now.abs_diff(self.saved_at) > SAVE_INTERVAL_MS {
             tokio::task::block_in_place(|| {
+                // What a screen has shown must survive a crash.
+                let saved = copies.save(&self.stored);
                 copies.publish(&self.stored);
-                copies.save(&self.stored)
+                saved
             })?;
             self.saved_at = now;
         }

@@ -3,7 +3,7 @@
 use alphorn_model::{
     Aggregate, ErrorCode, Fact, OwnedUserId, RawJson, Refusal,
     fact::{AccountFact, AuditAction},
-    work_profile::{DEPARTMENT, EMAIL},
+    work_profile::{DEPARTMENT, EMAIL, PRIVATE_MOBILE},
 };
 use alphorn_store::Reader;
 
@@ -48,6 +48,10 @@ impl ImportedPerson {
         }
         let mut changed = Vec::new();
         for (key, value) in &self.fields {
+            if *key == PRIVATE_MOBILE {
+                changed.extend((reader.imported_field(user, key)?.as_ref() != Some(value)).then_some(*key));
+                continue;
+            }
             let stored = reader.profile_field(user, key)?;
             let stored: Option<String> = stored.and_then(|stored| serde_json::from_str(stored.get()).ok());
             let is_outdated =
@@ -66,14 +70,16 @@ impl ImportedPerson {
         let mut facts = Vec::from_iter(is_new.then_some(Fact::Account(registered)));
         for (key, value) in &self.fields {
             if is_new || matches!(effect, ImportEffect::Changed(keys) if keys.contains(key)) {
-                if IDENTITY_FIELDS.contains(key) {
+                if IDENTITY_FIELDS.contains(key) || *key == PRIVATE_MOBILE {
                     facts.push(Fact::Account(AccountFact::FieldImported {
                         key: (*key).to_owned(),
                         value: value.clone(),
                     }));
                 }
-                let value = Some(RawJson::of(value).map_err(|error| Refusal::caused_by(&error))?);
-                facts.push(Fact::Account(AccountFact::ProfileChanged { key: (*key).to_owned(), value }));
+                if *key != PRIVATE_MOBILE {
+                    let value = Some(RawJson::of(value).map_err(|error| Refusal::caused_by(&error))?);
+                    facts.push(Fact::Account(AccountFact::ProfileChanged { key: (*key).to_owned(), value }));
+                }
             }
         }
         Ok(facts)

@@ -290,6 +290,7 @@ pub const DECLARATIONS: &[Declaration] = &[
     own("alert_setup.folder_copied", Devices).shows("device"),
     own("alert_setup.roles_changed", Alerts).shows("roles"),
     own("alert_setup.contact_changed", Profile).shows("mobile deputy").erases("mobile deputy"),
+    own("alert_setup.entry_changed", Account).shows("state expires_at"),
     own("alert_setup.room_assigned", Alerts).shows("."),
     impersonal("journal.entry_began"),
     impersonal("journal.truncated"),

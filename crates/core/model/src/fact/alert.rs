@@ -7,6 +7,7 @@ use crate::{
     alert::{
         AlertUpdate, Answer, Channel, Closure, Contact, DeliveryOutcome, Notice, Plan, Proposal, Roles, Stage,
     },
+    entry::EntryCode,
     folder::{FolderCopy, FolderItem},
     place::Place,
     site_alert::{SiteProblem, SiteReport, StandIn},
@@ -264,6 +265,8 @@ pub enum AlertSetupFact {
     },
     /// A person changed how they are reached (aggregate: the user).
     ContactChanged(Contact),
+    /// A newcomer's code was created, sent, tried or used (aggregate: the user).
+    EntryChanged(EntryCode),
     /// A room became the alert room of a person (aggregate: the user).
     RoomAssigned(OwnedRoomId),
     /// A place was saved or deleted.

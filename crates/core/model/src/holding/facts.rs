@@ -190,7 +190,10 @@ fn of_alert_setup<'a>(fact: &'a fact::AlertSetupFact, subject: &'a str) -> Affec
         F::ContactChanged { .. } => Affected::things(&[Kind::Deputy], subject),
         F::TemplateChanged { id, .. } => Affected::things(&[Kind::Template], id),
         F::PlaceChanged { id, .. } | F::PlaceLinked { id, .. } => Affected::things(&[Kind::PlaceLink], id),
-        F::FolderChanged { .. } | F::FolderCopied { .. } | F::RoomAssigned { .. } => Affected::NOTHING,
+        F::EntryChanged { .. }
+        | F::FolderChanged { .. }
+        | F::FolderCopied { .. }
+        | F::RoomAssigned { .. } => Affected::NOTHING,
     }
 }
 

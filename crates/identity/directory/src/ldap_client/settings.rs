@@ -31,8 +31,9 @@ pub struct LdapSettings {
     pub member_attribute: String,
     /// The attribute with a person's subject at the OpenID provider.
     pub openid_attribute: Option<String>,
-    /// The attributes for display name, e-mail address, phone number, department, role, site and extension. Empty ones are not read.
-    pub profile_attributes: [String; 7],
+    /// The attributes for display name, e-mail address, phone number, department, role, site, extension and private number. Empty
+    /// ones are not read.
+    pub profile_attributes: [String; 8],
     /// Most wrong passwords of one person that are passed on; 0 for no limit.
     pub failed_binds_max: u32,
     /// After this time without wrong passwords, they are counted from 0 again.

@@ -8,7 +8,7 @@ use alphorn_http::{App, Json, Result, usernames};
 use alphorn_model::{
     ErrorCode, OwnedUserId, Refusal,
     text::fold,
-    work_profile::{DEPARTMENT, EMAIL, EXTENSION, LANGUAGE, PHONE, ROLE, SITE},
+    work_profile::{DEPARTMENT, EMAIL, EXTENSION, LANGUAGE, PHONE, PRIVATE_MOBILE, ROLE, SITE},
 };
 use alphorn_store::Reader;
 use schemars::JsonSchema;
@@ -63,7 +63,8 @@ pub(super) struct ImportedRow {
     phone: Option<String>,
     /// The effect.
     effect: RowEffect,
-    /// What changes for an existing person: `display_name`, `department`, `role`, `site`, `phone`, `extension`, `email`, `language`, `groups`.
+    /// What changes for an existing person: `display_name`, `department`, `role`, `site`, `phone`, `private_mobile`,
+    /// `extension`, `email`, `language`, `groups`.
     changes: Vec<&'static str>,
     /// Why the person cannot be imported.
     problem: Option<ImportProblem>,
@@ -126,6 +127,7 @@ fn field_name(key: &str) -> &'static str {
         ROLE => "role",
         SITE => "site",
         PHONE => "phone",
+        PRIVATE_MOBILE => "private_mobile",
         EXTENSION => "extension",
         EMAIL => "email",
         LANGUAGE => "language",
@@ -222,6 +224,7 @@ fn plan(
         (ROLE, row.role.as_ref()),
         (SITE, row.site.as_ref()),
         (PHONE, row.phone.as_ref()),
+        (PRIVATE_MOBILE, row.private_mobile.as_ref()),
         (EXTENSION, row.extension.as_ref()),
         (EMAIL, row.email.as_ref()),
         (LANGUAGE, row.language.as_ref()),

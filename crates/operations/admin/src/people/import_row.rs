@@ -50,6 +50,9 @@ pub(super) struct ImportRow {
     /// The phone number.
     #[serde(default)]
     pub(super) phone: Option<String>,
+    /// The mobile number for alerts, which colleagues do not see. It does not replace one that the person has entered.
+    #[serde(default)]
+    pub(super) private_mobile: Option<String>,
     /// The extension on the phone system.
     #[serde(default)]
     pub(super) extension: Option<String>,
@@ -113,6 +116,7 @@ impl ImportRow {
             &given(&self.site),
             &given(&self.language),
             &phone,
+            &given(&self.private_mobile),
             &given(&self.extension),
             &email,
         ] {
@@ -129,6 +133,8 @@ impl ImportRow {
             Err(_) => Err(ImportProblem::InvalidPhone),
         };
         (self.phone, self.extension) = (repair(&phone)?, repair(&given(&self.extension))?);
+        let private = repair(&given(&self.private_mobile))?;
+        self.private_mobile = private.map(|number| phone::parse(&number, country_code).unwrap_or(number));
         let parts = email.split_once('@');
         let is_address =
             parts.is_some_and(|(name, host)| !name.is_empty() && !host.is_empty() && !host.contains('@'));

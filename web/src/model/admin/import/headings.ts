@@ -12,6 +12,7 @@ export const COLUMN_FIELDS = [
     "role",
     "site",
     "mobile",
+    "privateMobile",
     "phone",
     "extension",
     "email",
@@ -55,6 +56,8 @@ const HEADINGS: Record<ColumnField, string> = {
         officelocation physicaldeliveryofficename burostandort location branch filiale niederlassung succursale office
         buro bureau ufficio`,
     mobile: "mobile mobilephone mobiltelefon mobil natel handy portable telephonemobile cellulare",
+    privateMobile: `privatemobile personalmobile mobileprivate privatesmobiltelefon mobiltelefonprivat mobilprivat handyprivat
+        natelprivat portableprive mobileprive natelprive cellulareprivato`,
     phone: `businessphone officephone workphone telefongeschaftlich telephonebureau telephoneprofessionnel
         telefonoufficio telephonenumber phonenumber phone telephone telefon telefonnummer numerodetelephone telefono
         numeroditelefono tel businessphones festnetz rufnummer`,
@@ -141,6 +144,8 @@ export function meaningsOf(heading: string): readonly Meaning[] {
     const key = headingKey(heading);
     // Entra's template says "Block sign in (Yes/No) [accountEnabled]" and "User name [userPrincipalName]".
     const attribute = key === "blocksignin" ? "" : (/\[(\w+)\]/.exec(heading)?.[1] ?? "");
+    const exact = MEANINGS.get(key) ?? MEANINGS.get(text.replaceAll(" ", ""));
+    if (exact?.[0]?.field === "privateMobile") return exact;
     const pattern = PATTERNS.find(([, form]) => form.test(text))?.[0];
     const isForWork = (word: string): boolean => MEANINGS.has(word) || (word.length < 30 && WORK_CONTACT.test(word));
     if (pattern && (NO_CONTACT.test(text) || !text.split(" ").every(isForWork))) return [];

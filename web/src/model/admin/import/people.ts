@@ -21,6 +21,7 @@ export interface ImportedPerson {
     role: string | null;
     site: string | null;
     phone: string | null;
+    private_mobile?: string;
     extension?: string;
     email: string | null;
     language?: string;
@@ -149,6 +150,7 @@ function readPerson(texts: Texts, departmentRooms: boolean): Omit<PersonLine, "l
             phone:
                 [...values("mobile"), ...values("phone"), ...values("extension")].find((number) => number !== "0") ??
                 null,
+            ...(value("privateMobile") && { private_mobile: value("privateMobile") }),
             extension: [...values("extension"), ...values("phone")].find((number) => /^\D*(\d\W?){2,6}$/.test(number)),
             email: email || null,
             language: readLanguage(value("language")),

@@ -60,6 +60,7 @@ const CHANGES: Record<string, TranslationKey> = {
     role: "adminImport.role",
     site: "adminImport.site",
     phone: "adminPeople.phone",
+    private_mobile: "adminImport.privateMobile",
     extension: "adminImport.extension",
     email: "adminPeople.mail",
     language: "adminImport.language",

@@ -14,6 +14,7 @@ export const COLUMN_LABELS: Record<ColumnField, TranslationKey> = {
     role: "adminImport.role",
     site: "adminImport.site",
     mobile: "adminImport.mobile",
+    privateMobile: "adminImport.privateMobile",
     phone: "adminPeople.phone",
     extension: "adminImport.extension",
     email: "adminPeople.mail",

@@ -29,6 +29,7 @@ import { Page } from "../parts/PageLayout.tsx";
 import { useAdminApi } from "../parts/useAdminApi.ts";
 import { EXPIRY_MS, ExpiryChoice, type Expiry } from "../people/ExpiryChoice.tsx";
 import { InvitationCodes } from "./InvitationCodes.tsx";
+import { LetPeopleIn } from "./LetPeopleIn.tsx";
 import { CardPreview, PrintedCards } from "./PrintedCards.tsx";
 import { useServerData } from "../../data/useServerData.ts";
 import { adminApiOf } from "../../../client/admin/admin.ts";
@@ -139,6 +140,7 @@ export function InvitationsPage() {
                     </div>
                 )}
             </section>
+            <LetPeopleIn />
             <InvitationCodes />
         </Page>
     );

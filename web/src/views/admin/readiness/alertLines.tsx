@@ -53,7 +53,12 @@ export function alertLines(found: Readiness, t: Translate, language: Language, r
                   check: "people",
                   state: state("signed_in"),
                   title: t("adminReadiness.signedIn", share(found.signed_in)),
-                  text: t("adminReadiness.signedInText"),
+                  text: [
+                      t("adminReadiness.signedInText"),
+                      found.could_be_let_in ? t("adminReadiness.couldBeLetIn", { count: found.could_be_let_in }) : "",
+                  ]
+                      .join(" ")
+                      .trim(),
                   step: <StepLink to={{ page: "admin", section: "invitations" }} label="adminNodes.stepInvite" />,
               },
         {

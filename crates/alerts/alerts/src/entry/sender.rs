@@ -1,0 +1,192 @@
+//! Sends the text messages, one at a time and behind those of alerts. A code is created just before its message, so its ten minutes are
+//! not spent in a queue. If the node stops in between, the next one sends a new code, and only that one works.
+
+use std::time::Duration;
+
+use alphorn_alert_channels::provider::{Envelope, Provider, ProviderError, with_timeout};
+use alphorn_alert_channels::sms::format::count_parts;
+use alphorn_alert_tables::prelude::*;
+use alphorn_engine::ReadError;
+use alphorn_model::alert::Channel;
+use alphorn_model::entry::{EntryCode, EntryState};
+use alphorn_model::fact::{AdministrationFact, AlertSetupFact};
+use alphorn_model::{Aggregate, Fact, Refusal, secret};
+use alphorn_store::Reader;
+use alphorn_worker::{Backoff, NextRound, Outcome, Worker, clock};
+
+use super::newcomers::{Judge, Prospect};
+use super::{Opening, SETTING, changed, members, new_link};
+use crate::service::Alerts;
+use crate::texts::{EntryTexts, Texts};
+
+const RETRY: Backoff = Backoff::new(Duration::from_secs(2), Duration::from_secs(60));
+const PAUSE: Duration = Duration::from_secs(1);
+/// People also come to qualify when a lock ends, or when their number gets older.
+const LOOK_INTERVAL: Duration = Duration::from_secs(60);
+/// A round ends after this time, so that those who wait for another link are not behind everybody else.
+const ROUND_TIME: Duration = Duration::from_secs(15);
+const MINUTE: Duration = Duration::from_secs(60);
+const ID_CHARS: usize = 24;
+/// The longest message has this many parts.
+const PARTS: u32 = 2;
+
+/// Somebody who waits for a text message.
+struct Addressee {
+    user: String,
+    number: String,
+    before: Option<EntryCode>,
+}
+
+fn is_news(fact: &Fact) -> bool {
+    match fact {
+        Fact::Administration(AdministrationFact::SettingsChanged { changes }) => {
+            changes.contains_key(SETTING)
+        }
+        Fact::AlertSetup(AlertSetupFact::EntryChanged(code)) => {
+            code.state == EntryState::Due && code.hash.is_none()
+        }
+        _ => false,
+    }
+}
+
+/// Runs until the future is dropped.
+pub(crate) async fn run(alerts: &Alerts) {
+    let changes = alerts.engine.changes(is_news);
+    Worker::new("text messages for newcomers")
+        .error_backoff(RETRY)
+        .on_change(&changes)
+        .run(|| round(alerts))
+        .await;
+}
+
+fn pause_after(provider: &dyn Provider, parts: u32) -> Duration {
+    let pace = provider.pace();
+    (pace.part_time * parts).max(pace.per_minute_max.map_or(Duration::ZERO, |most| MINUTE / most.max(1)))
+}
+
+/// Returns how long the first gateway needs for a number of messages, as far as its limits are known.
+pub(crate) fn expected_time(alerts: &Alerts, messages: u32) -> Duration {
+    alerts
+        .settings
+        .sms
+        .current()
+        .next()
+        .map_or(Duration::ZERO, |provider| pause_after(&**provider, PARTS) * messages)
+}
+
+fn addressees(reader: &Reader<'_>, alerts: &Alerts, opening: &Opening) -> Result<Vec<Addressee>, ReadError> {
+    let judge = Judge::new(reader, alerts)?;
+    let mut waiting = Vec::new();
+    for user in members(reader, &opening.groups, alerts.engine.now_ms())? {
+        let before = opening.code_of(reader, &user)?;
+        if before.as_ref().is_none_or(|code| code.state == EntryState::Due)
+            && let Prospect::ByText(number) = judge.prospect(&user)?
+        {
+            waiting.push(Addressee { user, number, before });
+        }
+    }
+
+    // Who has asked for another link is looking at her phone. A message that has failed must not hold up the others.
+    waiting.sort_by_key(|one| {
+        one.before.as_ref().map(|code| code.hash.is_some()).map_or(1, |has_failed| 2 * u8::from(has_failed))
+    });
+    Ok(waiting)
+}
+
+async fn round(alerts: &Alerts) -> Outcome {
+    let now = alerts.engine.now_ms();
+    let Some(opening) = alerts.read(move |reader| Opening::current(reader, now)).await? else {
+        return Ok(NextRound::OnTrigger);
+    };
+    // The rules for signing in say who is protected.
+    if !alerts.is_connected() {
+        return Ok(NextRound::After(PAUSE));
+    }
+
+    let (service, current) = (alerts.clone(), opening.clone());
+    let waiting = alerts.read(move |reader| addressees(reader, &service, &current)).await?;
+    let start = clock::Instant::now();
+    for addressee in waiting {
+        let now = alerts.engine.now_ms();
+        if !alerts.read(move |reader| Ok(reader.due_deliveries(Channel::Sms, now, 1, 1)?)).await?.is_empty() {
+            return Ok(NextRound::After(PAUSE));
+        }
+        if start.elapsed() > ROUND_TIME {
+            return Ok(NextRound::Now);
+        }
+        send(alerts, &opening, addressee).await?;
+    }
+    Ok(NextRound::After(LOOK_INTERVAL))
+}
+
+/// Replaces a person's code, unless it has changed or the opening has ended. Returns true if it has.
+async fn replace(
+    alerts: &Alerts,
+    user: &str,
+    (before, after): (Option<EntryCode>, EntryCode),
+) -> Result<bool, Refusal> {
+    let (user, now) = (user.to_owned(), alerts.engine.now_ms());
+    let decision = alerts.engine.decide(Aggregate::User(user.clone()), move |reader| {
+        let opening = Opening::current(reader, now)?.filter(|opening| opening.opened_at == after.opened_at);
+        let is_same = opening
+            .map(|opening| opening.code_of(reader, &user))
+            .transpose()?
+            .is_some_and(|code| code == before);
+        Ok((Vec::from_iter(is_same.then(|| changed(after.clone()))), is_same))
+    });
+    decision.await
+}
+
+async fn send(
+    alerts: &Alerts,
+    opening: &Opening,
+    Addressee { user, number, before }: Addressee,
+) -> anyhow::Result<()> {
+    let reader_user = user.clone();
+    let language = alerts
+        .read(move |reader| Ok(reader.language_of(&reader_user)?))
+        .await?
+        .unwrap_or(alerts.settings.language);
+    let (link, new) = new_link(alerts, opening, EntryState::Due);
+    let (wrong_names, renewals) = before.as_ref().map_or((0, 0), |code| (code.wrong_names, code.renewals));
+    let code = EntryCode { wrong_names, renewals, ..new };
+    if !replace(alerts, &user, (before, code.clone())).await? {
+        return Ok(());
+    }
+
+    let (texts, own) = (Texts::of(language), EntryTexts::of(language));
+    let wifi = (!opening.wifi.is_empty()).then(|| texts.labelled(own.wifi, &opening.wifi));
+    let envelope = Envelope {
+        id: format!("entry{}", secret::alphanumeric(alerts.engine.entropy(), ID_CHARS)),
+        to: number,
+        text: Vec::from_iter(wifi.into_iter().chain([texts.labelled(own.enter, &link)])).join("\n"),
+        lifetime: Some(Duration::from_millis(code.expires_at.saturating_sub(alerts.engine.now_ms()))),
+        ..Envelope::default()
+    };
+
+    let mut failure = None;
+    for provider in alerts.settings.sms.current() {
+        match with_timeout(provider.send(&envelope)).await {
+            Ok(()) => {
+                replace(alerts, &user, (Some(code.clone()), EntryCode { state: EntryState::Sent, ..code }))
+                    .await?;
+                clock::sleep(pause_after(&**provider, count_parts(&envelope.text))).await;
+                return Ok(());
+            }
+            Err(ProviderError::Refused(_)) => {}
+            // A gateway's error can repeat the message with its code.
+            Err(_) => failure = Some(format!("the SMS gateway {} does not take messages", provider.name())),
+        }
+    }
+    if let Some(failure) = failure {
+        anyhow::bail!(failure);
+    }
+
+    replace(
+        alerts,
+        &user,
+        (Some(code.clone()), EntryCode { state: EntryState::Refused, hash: None, ..code }),
+    )
+    .await?;
+    Ok(())
+}
