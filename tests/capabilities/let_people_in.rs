@@ -139,6 +139,10 @@ async fn a_role_a_doubtful_number_and_a_lock_keep_people_out_and_an_officer_help
     ward.enter(&code_in(link["link"].as_str().unwrap()), "nophone").await.expect_ok();
 
     // What changes after the sending counts, too.
+    ward.import(&[("twin", Some(6))]).await;
+    assert_eq!(ward.refusal(&for_zoe, "zoe").await, "invalid_link");
+    ward.import(&[("twin", Some(2))]).await;
+    assert_eq!(ward.refusal(&for_zoe, "somebody").await, "wrong_name");
     command(&ward.server, "roles zoe --planner").await;
     assert_eq!(ward.refusal(&for_zoe, "zoe").await, "invalid_link");
     ward.import(&[("anna", Some(8))]).await;

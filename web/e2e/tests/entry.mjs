@@ -50,7 +50,7 @@ async function scene(world) {
     await openEntry(desk);
     const fragment = await showCode(desk);
 
-    const phone = await computer(world, { width: 390, height: 780 });
+    const phone = await computer(world, { width: 390, height: 780, guide: true });
     await phone.goto(`${world.server.url}/${fragment}`);
     await phone.getByLabel("Username or work e-mail").fill("otto");
     await button(phone, "Sign in").click();

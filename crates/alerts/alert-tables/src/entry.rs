@@ -48,7 +48,7 @@ pub(crate) fn apply_account(write: &Write<'_>, fact: &AccountFact) -> Result<()>
     }
 }
 
-fn note_change(write: &Write<'_>) -> Result<()> {
+pub(crate) fn note_change(write: &Write<'_>) -> Result<()> {
     let sql = "INSERT INTO alert_numbers VALUES (?1, ?2, NULL) ON CONFLICT DO UPDATE SET changed_at = ?2";
     write.run(sql, (write.subject, write.time)).map(drop)
 }

@@ -85,6 +85,9 @@ impl TableSet for AlertTables {
             Fact::AlertProgress(fact) => apply::apply_progress(write, fact),
             Fact::Account(fact) => entry::apply_account(write, fact),
             Fact::AlertSetup(AlertSetupFact::EntryChanged(code)) => entry::set_code(write, code).map(drop),
+            Fact::AlertSetup(fact @ AlertSetupFact::ContactChanged(_)) => {
+                entry::note_change(write).and_then(|()| setup::apply_setup(write, fact))
+            }
             Fact::AlertSetup(fact) => setup::apply_setup(write, fact),
             Fact::Cap(fact) => cap::apply_cap(write, fact),
             Fact::Incident(fact) => incidents::apply_incident(write, fact),

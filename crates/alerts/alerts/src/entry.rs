@@ -84,10 +84,19 @@ pub(crate) fn new_link(alerts: &Alerts, opening: &Opening, state: EntryState) ->
         hash: Some(token_hash(&code)),
         expires_at: alerts.engine.now_ms() + VALIDITY_MS,
         wrong_names: 0,
+        failures: 0,
         renewals: 0,
     };
     // Neither servers nor previews of links get what follows the `#`.
     (format!("{}/#/enter/{code}", alerts.settings.base_url), stored)
+}
+
+/// Returns true if a text message is still to be sent. A QR code that nobody has scanned does not replace it.
+pub(crate) fn is_due(code: Option<&EntryCode>, now: TimestampMs) -> bool {
+    code.is_none_or(|code| {
+        let has_lapsed = code.state == EntryState::Shown && code.expires_at <= now && code.wrong_names == 0;
+        code.state == EntryState::Due || has_lapsed
+    })
 }
 
 pub(crate) const fn changed(code: EntryCode) -> Fact {

@@ -62,11 +62,11 @@ pub trait SignInRules: Send + Sync + 'static {
     /// Returns true if a user has more rights than others, or must have more than a password.
     fn is_protected<'a>(&'a self, user: &'a OwnedUserId) -> BoxFuture<'a, Result<bool, Refusal>>;
 
-    /// Like [`SignInRules::is_protected`], within a read.
+    /// Returns true if a user is protected, or if their sessions have to begin at the sign-in pages.
     ///
     /// # Errors
     /// If the store fails.
-    fn reads_as_protected(&self, reader: &Reader<'_>, user: &str) -> Result<bool, ReadError>;
+    fn needs_full_sign_in(&self, reader: &Reader<'_>, user: &str) -> Result<bool, ReadError>;
 
     /// Returns whether the user has confirmed an operation in the browser, or their password confirms it.
     /// Otherwise the refusal is the response of user-interactive authentication that leads to the browser.

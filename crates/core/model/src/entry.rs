@@ -34,6 +34,8 @@ pub struct EntryCode {
     pub expires_at: TimestampMs,
     /// How many wrong names were entered with the person's codes.
     pub wrong_names: u8,
+    /// How often in a row no gateway has taken the text message.
+    pub failures: u8,
     /// How many text messages the person has asked for, because a link had expired.
     pub renewals: u8,
 }

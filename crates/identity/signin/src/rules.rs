@@ -213,8 +213,9 @@ impl SignInRules for Rules {
         self.0.engine.read(move |reader| service.is_protected(reader, &user)).boxed()
     }
 
-    fn reads_as_protected(&self, reader: &Reader<'_>, user: &str) -> Result<bool, ReadError> {
-        self.0.is_protected(reader, user)
+    fn needs_full_sign_in(&self, reader: &Reader<'_>, user: &str) -> Result<bool, ReadError> {
+        Ok(self.0.is_protected(reader, user)?
+            || self.0.read_person(reader, user)?.requirements.idle_ms_max.is_some())
     }
 
     fn check_confirmation<'a>(

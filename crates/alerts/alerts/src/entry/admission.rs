@@ -9,7 +9,7 @@ use alphorn_model::work_profile::EMAIL;
 use alphorn_model::{Aggregate, Fact, OwnedUserId, Refusal, UserId};
 use alphorn_store::Reader;
 
-use super::newcomers::{bar, has_new_number};
+use super::newcomers::{bar, has_trusted_number};
 use super::{Opening, WRONG_NAMES_MAX, changed};
 use crate::people::profile_text;
 use crate::service::Alerts;
@@ -53,7 +53,7 @@ fn judge(
         && code.wrong_names < WRONG_NAMES_MAX
         && opening.includes(reader, user.as_str())?
         && bar(reader, alerts, user.as_str())?.is_none()
-        && (is_shown || !has_new_number(reader, user.as_str(), now)?);
+        && (is_shown || has_trusted_number(reader, alerts, user.as_str())?);
     let has_expired = code.expires_at <= now;
     if !is_valid || (has_expired && (is_shown || code.renewals >= RENEWALS_MAX)) {
         return invalid;

@@ -9,20 +9,24 @@ use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::people::{address, is_active};
+use crate::people::{address, addresses, is_active};
 use crate::phone_book::PhoneBook;
+use crate::queries::Queries as _;
 use crate::service::Alerts;
 
 /// Whoever has taken over the directory or the staff list could have entered a number of their own.
 const NUMBER_AGE_MS_MIN: TimestampMs = 7 * DAY_MS;
 
+const MOVED_TO: &str = "io.alphorn.moved_to";
+const SIMILAR_NUMBERS_MAX: usize = 100;
+
 /// Why somebody who is outside gets no text message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum EntryObstacle {
-    /// The account is locked or suspended.
+    /// The account is locked or suspended, or has moved.
     Restricted,
-    /// It has a role, or needs a second factor.
+    /// It has a role, or needs a second factor or the sign-in pages.
     Protected,
     /// The person has signed in before, so the account has earlier messages.
     Returning,
@@ -54,12 +58,12 @@ pub(crate) fn bar(reader: &Reader<'_>, alerts: &Alerts, user: &str) -> Result<Op
     }
     let is_usable =
         is_active(reader, user)? && reader.account(user)?.is_some_and(|one| !one.locked && !one.suspended);
-    if !is_usable {
+    if !is_usable || reader.profile_field(user, MOVED_TO)?.is_some() {
         return Ok(Some(Prospect::Barred(EntryObstacle::Restricted)));
     }
 
     let is_protected = match alerts.sign_in_rules() {
-        Some(rules) => rules.reads_as_protected(reader, user)?,
+        Some(rules) => rules.needs_full_sign_in(reader, user)?,
         None => reader.standing(user)?.is_privileged(),
     };
     if is_protected {
@@ -71,7 +75,22 @@ pub(crate) fn bar(reader: &Reader<'_>, alerts: &Alerts, user: &str) -> Result<Op
     Ok((has_keys || has_entered).then_some(Prospect::Barred(EntryObstacle::Returning)))
 }
 
-pub(crate) fn has_new_number(reader: &Reader<'_>, user: &str, now: TimestampMs) -> Result<bool, ReadError> {
+/// Returns true if the number to which a code was sent is still to be trusted. Unlike a [`Judge`], it does not read all numbers.
+pub(crate) fn has_trusted_number(
+    reader: &Reader<'_>,
+    alerts: &Alerts,
+    user: &str,
+) -> Result<bool, ReadError> {
+    let Some(number) = address(reader, &alerts.settings, user, Channel::Sms)? else { return Ok(false) };
+    for other in reader.people_with_similar_number(&number, SIMILAR_NUMBERS_MAX)? {
+        if other != user && addresses(reader, &alerts.settings, &other, Channel::Sms)?.contains(&number) {
+            return Ok(false);
+        }
+    }
+    Ok(!has_new_number(reader, user, alerts.engine.now_ms())?)
+}
+
+fn has_new_number(reader: &Reader<'_>, user: &str, now: TimestampMs) -> Result<bool, ReadError> {
     Ok(reader.number_changed_at(user)?.is_some_and(|at| now < at + NUMBER_AGE_MS_MIN))
 }
 

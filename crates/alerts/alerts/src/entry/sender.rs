@@ -1,6 +1,7 @@
 //! Sends the text messages, one at a time and behind those of alerts. A code is created just before its message, so its ten minutes are
 //! not spent in a queue. If the node stops in between, the next one sends a new code, and only that one works.
 
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use alphorn_alert_channels::provider::{Envelope, Provider, ProviderError, with_timeout};
@@ -15,7 +16,7 @@ use alphorn_store::Reader;
 use alphorn_worker::{Backoff, NextRound, Outcome, Worker, clock};
 
 use super::newcomers::{Judge, Prospect};
-use super::{Opening, SETTING, changed, members, new_link};
+use super::{Opening, SETTING, changed, is_due, members, new_link};
 use crate::service::Alerts;
 use crate::texts::{EntryTexts, Texts};
 
@@ -26,6 +27,8 @@ const LOOK_INTERVAL: Duration = Duration::from_secs(60);
 /// A round ends after this time, so that those who wait for another link are not behind everybody else.
 const ROUND_TIME: Duration = Duration::from_secs(15);
 const MINUTE: Duration = Duration::from_secs(60);
+/// A gateway can deliver a message although it reports a failure.
+const FAILURES_MAX: u8 = 5;
 const ID_CHARS: usize = 24;
 /// The longest message has this many parts.
 const PARTS: u32 = 2;
@@ -52,10 +55,11 @@ fn is_news(fact: &Fact) -> bool {
 /// Runs until the future is dropped.
 pub(crate) async fn run(alerts: &Alerts) {
     let changes = alerts.engine.changes(is_news);
+    let last_working = AtomicUsize::new(0);
     Worker::new("text messages for newcomers")
         .error_backoff(RETRY)
         .on_change(&changes)
-        .run(|| round(alerts))
+        .run(|| round(alerts, &last_working))
         .await;
 }
 
@@ -79,7 +83,7 @@ fn addressees(reader: &Reader<'_>, alerts: &Alerts, opening: &Opening) -> Result
     let mut waiting = Vec::new();
     for user in members(reader, &opening.groups, alerts.engine.now_ms())? {
         let before = opening.code_of(reader, &user)?;
-        if before.as_ref().is_none_or(|code| code.state == EntryState::Due)
+        if is_due(before.as_ref(), alerts.engine.now_ms())
             && let Prospect::ByText(number) = judge.prospect(&user)?
         {
             waiting.push(Addressee { user, number, before });
@@ -88,12 +92,12 @@ fn addressees(reader: &Reader<'_>, alerts: &Alerts, opening: &Opening) -> Result
 
     // Who has asked for another link is looking at her phone. A message that has failed must not hold up the others.
     waiting.sort_by_key(|one| {
-        one.before.as_ref().map(|code| code.hash.is_some()).map_or(1, |has_failed| 2 * u8::from(has_failed))
+        one.before.as_ref().map_or((0, true), |code| (code.failures, code.hash.is_some()))
     });
     Ok(waiting)
 }
 
-async fn round(alerts: &Alerts) -> Outcome {
+async fn round(alerts: &Alerts, last_working: &AtomicUsize) -> Outcome {
     let now = alerts.engine.now_ms();
     let Some(opening) = alerts.read(move |reader| Opening::current(reader, now)).await? else {
         return Ok(NextRound::OnTrigger);
@@ -114,7 +118,7 @@ async fn round(alerts: &Alerts) -> Outcome {
         if start.elapsed() > ROUND_TIME {
             return Ok(NextRound::Now);
         }
-        send(alerts, &opening, addressee).await?;
+        send(alerts, (&opening, last_working), addressee).await?;
     }
     Ok(NextRound::After(LOOK_INTERVAL))
 }
@@ -139,7 +143,7 @@ async fn replace(
 
 async fn send(
     alerts: &Alerts,
-    opening: &Opening,
+    (opening, last_working): (&Opening, &AtomicUsize),
     Addressee { user, number, before }: Addressee,
 ) -> anyhow::Result<()> {
     let reader_user = user.clone();
@@ -148,8 +152,10 @@ async fn send(
         .await?
         .unwrap_or(alerts.settings.language);
     let (link, new) = new_link(alerts, opening, EntryState::Due);
-    let (wrong_names, renewals) = before.as_ref().map_or((0, 0), |code| (code.wrong_names, code.renewals));
-    let code = EntryCode { wrong_names, renewals, ..new };
+    let (wrong_names, renewals, failures) =
+        before.as_ref().map_or((0, 0, 0), |code| (code.wrong_names, code.renewals, code.failures));
+    // The attempt counts as failed until a gateway has taken the message.
+    let code = EntryCode { wrong_names, renewals, failures: failures.saturating_add(1), ..new };
     if !replace(alerts, &user, (before, code.clone())).await? {
         return Ok(());
     }
@@ -165,11 +171,18 @@ async fn send(
     };
 
     let mut failure = None;
-    for provider in alerts.settings.sms.current() {
+    let mut providers = Vec::from_iter(alerts.settings.sms.current().enumerate());
+    providers.sort_by_key(|(index, _)| *index != last_working.load(Ordering::Relaxed));
+    for (index, provider) in providers {
         match with_timeout(provider.send(&envelope)).await {
             Ok(()) => {
-                replace(alerts, &user, (Some(code.clone()), EntryCode { state: EntryState::Sent, ..code }))
-                    .await?;
+                last_working.store(index, Ordering::Relaxed);
+                replace(
+                    alerts,
+                    &user,
+                    (Some(code.clone()), EntryCode { state: EntryState::Sent, failures: 0, ..code }),
+                )
+                .await?;
                 clock::sleep(pause_after(&**provider, count_parts(&envelope.text))).await;
                 return Ok(());
             }
@@ -178,15 +191,10 @@ async fn send(
             Err(_) => failure = Some(format!("the SMS gateway {} does not take messages", provider.name())),
         }
     }
-    if let Some(failure) = failure {
+    if let Some(failure) = failure.filter(|_| code.failures < FAILURES_MAX) {
         anyhow::bail!(failure);
     }
 
-    replace(
-        alerts,
-        &user,
-        (Some(code.clone()), EntryCode { state: EntryState::Refused, hash: None, ..code }),
-    )
-    .await?;
+    replace(alerts, &user, (Some(code.clone()), EntryCode { state: EntryState::Refused, ..code })).await?;
     Ok(())
 }
