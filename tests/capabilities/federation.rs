@@ -3,6 +3,7 @@
 mod alerts;
 mod confidentiality;
 mod directories;
+mod edge;
 mod encryption;
 mod files;
 mod forged_events;

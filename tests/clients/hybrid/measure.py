@@ -10,11 +10,12 @@ from pathlib import Path
 from urllib.parse import quote
 
 from group import Site, printed_command
-from testbed.building import NAME, Device, Machine, building, say, until
+from testbed.building import NAME, Machine, building, say, until
 from testbed.client import CLIENT, UNVERIFIED
 from testbed.processes import shell, spawn
 
 DEVICES = 3000
+SESSIONS = 12
 MESSAGES = 300
 
 
@@ -103,8 +104,8 @@ def main():
         direct, relayed = compare([Conversation(site.address, anna, beat), Conversation(NAME, anna, beat)], MESSAGES)
         say(f"a message takes {direct:.2f} ms directly, and {relayed:.2f} ms through the edge: {100 * (relayed / direct - 1):.0f}% more")
 
-        people = [site.person(f"nurse{number}") for number in range(DEVICES // 50)]
-        devices = [Device(site).log_in(person.user_id) for person in people for _ in range(50)]
+        # The edge sees only connections, so they can share sessions.
+        devices = [site.person(f"nurse{number}") for number in range(SESSIONS)]
         asyncio.run(idle_devices(edge, [(one.token, one.call("GET", f"{CLIENT}/sync")["next_batch"]) for one in devices]))
 
 

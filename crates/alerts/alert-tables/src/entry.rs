@@ -5,6 +5,7 @@ use alphorn_model::{
     alert::Contact,
     entry::EntryCode,
     fact::AccountFact,
+    feature_level::SIXTH,
     work_profile::{PHONE, PRIVATE_MOBILE},
 };
 use alphorn_store::{
@@ -48,7 +49,11 @@ pub(crate) fn apply_account(write: &Write<'_>, fact: &AccountFact) -> Result<()>
     }
 }
 
+/// An upgrade does not read the earlier records again, so a rebuild must leave them out too.
 pub(crate) fn note_change(write: &Write<'_>) -> Result<()> {
+    if write.feature_level()? < SIXTH {
+        return Ok(());
+    }
     let sql = "INSERT INTO alert_numbers VALUES (?1, ?2, NULL) ON CONFLICT DO UPDATE SET changed_at = ?2";
     write.run(sql, (write.subject, write.time)).map(drop)
 }

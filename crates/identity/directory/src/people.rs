@@ -4,6 +4,7 @@ use alphorn_engine::ReadError;
 use alphorn_model::{
     Aggregate, Fact, RawJson, Refusal,
     fact::{AccountFact, IdentityFact, ProvisioningFact},
+    feature_level::SIXTH,
     phone,
     provisioning::{DirectoryPerson, DirectorySource, EntryKind, PersonStatus},
     work_profile::{DEPARTMENT, EMAIL, EXTENSION, PHONE, PRIVATE_MOBILE, ROLE, SITE},
@@ -300,6 +301,10 @@ fn profile_facts(
             continue;
         }
         if key == PRIVATE_MOBILE {
+            if reader.feature_level()? < SIXTH {
+                let message = "private numbers need a finalised upgrade: see `alphorn upgrade status`";
+                return Err(Refusal::new(alphorn_model::ErrorCode::UpgradeNotFinalised, message).into());
+            }
             let number = value.map(|text| phone::parse(text, country_code).unwrap_or_else(|_| text.clone()));
             facts.push(Fact::Account(AccountFact::FieldImported {
                 key: key.to_owned(),

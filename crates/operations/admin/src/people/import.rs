@@ -7,6 +7,7 @@ use alphorn_engine::{Admin, ImportEffect, ImportedPerson, NewGroupRooms, ReadErr
 use alphorn_http::{App, Json, Result, usernames};
 use alphorn_model::{
     ErrorCode, OwnedUserId, Refusal,
+    feature_level::SIXTH,
     text::fold,
     work_profile::{DEPARTMENT, EMAIL, EXTENSION, LANGUAGE, PHONE, PRIVATE_MOBILE, ROLE, SITE},
 };
@@ -218,6 +219,11 @@ fn plan(
     user: OwnedUserId,
     row: &ImportRow,
 ) -> std::result::Result<std::result::Result<Plan, ImportProblem>, ReadError> {
+    if row.private_mobile.is_some() && reader.feature_level()? < SIXTH {
+        let message = "private numbers need a finalised upgrade: see `alphorn upgrade status`";
+        return Err(Refusal::new(ErrorCode::UpgradeNotFinalised, message).into());
+    }
+
     let fields = [
         (DISPLAY_NAME, Some(&row.display_name)),
         (DEPARTMENT, row.department.as_ref()),
