@@ -44,6 +44,8 @@ if [ "${for_tests:-}" = true ]; then
   # The outage drill of the fuller tiers runs as root, with a name server and a directory.
   if [[ " $* " =~ \ --(full|all|suites)\  ]] && [ "$(id -u)" -eq 0 ]; then
     [ -e /usr/sbin/dnsmasq ] || packages+=(dnsmasq-base)
+    # The drill of several sites cuts their links.
+    [ -e /usr/sbin/nft ] || packages+=(nftables)
     if [ ! -e /usr/sbin/slapd ]; then
       # Without a configuration, the package starts no service.
       ! need debconf-set-selections || debconf-set-selections <<<'slapd slapd/no_configuration boolean true'
