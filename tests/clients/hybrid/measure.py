@@ -86,7 +86,7 @@ async def idle_devices(edge, tokens):
     peak_kib = int(re.search(r"VmHWM:\s+(\d+)", Path(f"/proc/{edge.pid}/status").read_text())[1])
     sockets = len(list(Path(f"/proc/{edge.pid}/fd").iterdir()))
     assert sockets > DEVICES, sockets
-    say(f"with {DEVICES} idle devices, the edge has needed at most {peak_kib / 1024:.0f} MB")
+    say(f"with {DEVICES} idle devices, the edge has needed at most {peak_kib / 1024:.0f} MiB")
     for _, writer in connections:
         writer.transport.abort()
 
