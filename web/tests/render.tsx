@@ -11,8 +11,8 @@ Object.assign(globalThis, { IS_REACT_ACT_ENVIRONMENT: true });
 export async function render(view: ReactNode, client: object = {}) {
     const page = document.createElement("div");
     const root = createRoot(page);
-    const show = (next: ReactNode) =>
-        act(async () => root.render(<ClientContext value={client as AlphornClient}>{next}</ClientContext>));
+    const whole = { session: { deviceId: "DEVICE" }, ...client } as AlphornClient;
+    const show = (next: ReactNode) => act(async () => root.render(<ClientContext value={whole}>{next}</ClientContext>));
     onTestFinished(() => act(async () => root.unmount()));
     await show(view);
     return { page, show };

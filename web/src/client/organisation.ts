@@ -6,7 +6,13 @@ import { logFailure } from "../model/failureLog.ts";
 
 const STORAGE_KEY = "alphorn.organisation";
 
+/** Several parts of the page need it when they start. */
+const FRESH_MS = 30_000;
+
 export class OrganisationStore extends Store<Organisation> {
+    /** The last request, unless it has failed. */
+    #latest: { at: number; stored: Promise<void> } | null = null;
+
     constructor() {
         super(NO_ORGANISATION);
         try {
@@ -19,12 +25,23 @@ export class OrganisationStore extends Store<Organisation> {
     }
 
     /** After a failure the stored copy remains: it is needed when no server answers. */
-    load(): Promise<void> {
-        return this.store().catch((error: unknown) => logFailure("organisation", error));
+    load(maxAgeMs = FRESH_MS): Promise<void> {
+        return this.store(maxAgeMs).catch((error: unknown) => logFailure("organisation", error));
     }
 
     /** Like `load`, but throws unless the response is stored. */
-    async store(): Promise<void> {
+    store(maxAgeMs = FRESH_MS): Promise<void> {
+        if (this.#latest && performance.now() - this.#latest.at < maxAgeMs) return this.#latest.stored;
+
+        const latest = { at: performance.now(), stored: this.#fetch() };
+        this.#latest = latest;
+        latest.stored.catch(() => {
+            if (this.#latest === latest) this.#latest = null;
+        });
+        return latest.stored;
+    }
+
+    async #fetch(): Promise<void> {
         const response = await networkFetch(`${baseUrl()}/_alphorn/v1/organisation`);
         if (!response.ok) throw new TypeError(`no organisation: ${response.status}`);
 

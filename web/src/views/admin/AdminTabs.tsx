@@ -16,7 +16,7 @@ export function AdminTabs({ entry, section }: { entry: Entry; section: string })
     const t = useTranslation();
     const client = useClient();
     const features = entry.tabs.flatMap((tab) => tab.feature ?? []);
-    const used = useServerData(adminApiOf, features.join(), () => featuresInUse(client, features)).value;
+    const used = useServerData(adminApiOf, ["features in use", features], () => featuresInUse(client, features)).value;
     // A page that was opened keeps its tab: its feature may have been turned on there.
     const [opened, setOpened] = useState([section]);
     if (!opened.includes(section)) setOpened([...opened, section]);

@@ -12,7 +12,7 @@ import { Page } from "./parts/PageLayout.tsx";
 export default function HooksPage() {
     const t = useTranslation();
     const [pages, setPages] = useState(1);
-    const { value, error } = useIntegrations(pages, (api) => api.allHooks(pages));
+    const { value, error } = useIntegrations(["all hooks", pages], (api) => api.allHooks(pages));
     const [creating, setCreating] = useState(false);
     return (
         <Page title={t("admin.hooks")} state={t("hooks.aboutAdmin")}>

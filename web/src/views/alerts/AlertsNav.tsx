@@ -29,6 +29,7 @@ import { Link } from "../Link.tsx";
 import { useConnectionStatus } from "../state/connection.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { AlertLink } from "./AlertLink.tsx";
+import { useDuties } from "../data/alertQueries.ts";
 import { useServerData } from "../data/useServerData.ts";
 import { alertsApiOf } from "../data/useAlerts.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
@@ -44,7 +45,7 @@ export function AlertsNav({ inbox, section, item }: { inbox: Schemas["Inbox"]; s
     const isPlanned = useHasDrillPlan(inbox.can_see_setup && !isCluster);
     const hasDrills = isPlanned || (isCluster && (hasBoards || inbox.can_see_setup));
     const waiting = inbox.entries.filter(needsAnswer).length;
-    const own = useServerData(alertsApiOf, "duties", (api) => api.duties(), DUTIES_REFRESH_MS);
+    const own = useDuties(DUTIES_REFRESH_MS);
     const handovers = own.value?.duties.filter((duty) => duty.handed_over_at).length;
     const link = (to: string, label: TranslationKey, Icon: LucideIcon, badge = 0) => (
         <Link to={{ page: "alerts", section: to }} aria-current={to === section ? "page" : undefined}>
@@ -92,11 +93,11 @@ export function AlertsNav({ inbox, section, item }: { inbox: Schemas["Inbox"]; s
 function useHasDrillPlan(shouldAsk: boolean): boolean {
     const client = useClient();
     const load = async () => shouldAsk && (await fetchDrillStatus(client)).plan.slot !== null;
-    return useServerData(alertsApiOf, `drill plan ${shouldAsk}`, load).value === true;
+    return useServerData(alertsApiOf, ["drill plan", shouldAsk], load).value === true;
 }
 
 function OpenAlerts({ current }: { current?: string }) {
-    const { value, failure } = useServerData(alertsApiOf, "open", (api) => api.list(false), REFRESH_MS);
+    const { value, failure } = useServerData(alertsApiOf, ["open alerts"], (api) => api.list(false), REFRESH_MS);
     if (!value && failure)
         return (
             <div className="nav">

@@ -23,7 +23,7 @@ export function HistoryPage() {
 function HistoryFrom({ from }: { from?: number }) {
     const t = useTranslation();
     const [expanded, setExpanded] = useState(false);
-    const { value, error } = useServerData(alertsApiOf, `closed ${from}`, (api) => api.list(true, from));
+    const { value, error } = useServerData(alertsApiOf, ["closed alerts", from], (api) => api.list(true, from));
     if (!value) return <ErrorLine error={error} />;
     if (!from && value.alerts.length === 0) return <EmptyState title={t("alerts.none")} />;
     return (

@@ -9,7 +9,7 @@ export function useMayTakeOver(waiting: readonly InboxEntry[]): (entry: InboxEnt
     const me = useClient().session.userId;
     const isOwn = ({ alert }: InboxEntry): boolean => alert.sender.user_id === me;
     const drills = waiting.filter((entry) => isOwn(entry) && entry.alert.drill).map(({ alert }) => alert.id);
-    const { value } = useServerData(alertsApiOf, drills.join(), async (api) => {
+    const { value } = useServerData(alertsApiOf, ["own drills", drills], async (api) => {
         const boards = await Promise.all(drills.map((id) => api.board(id)));
         return boards.filter(({ totals }) => totals.recipients === 1).map(({ alert }) => alert.id);
     });

@@ -2,6 +2,7 @@
 import { useEffect } from "react";
 import { useStore } from "../../design/useStore.ts";
 import { throttle } from "../../model/store.ts";
+import { useServerData, wholeClient } from "../data/useServerData.ts";
 import { approvalBadge } from "../state/approvalBadge.ts";
 import { useApprovals } from "./useApprovals.ts";
 
@@ -13,19 +14,18 @@ const REFRESH_PAUSE_MS = 300;
 export default function ApprovalLayer() {
     const approvals = useApprovals();
     const waits = Boolean(useStore(approvalBadge));
-    useEffect(() => {
-        const refresh = () =>
-            approvals.inbox().then(
-                ({ in_use, requests }) => approvalBadge.set(in_use ? requests.length : null),
-                () => undefined,
-            );
-        void refresh();
-        const timer = setInterval(refresh, waits ? WAITING_REFRESH_MS : IDLE_REFRESH_MS);
-        const stop = approvals.onNotice(throttle(() => void refresh(), REFRESH_PAUSE_MS));
-        return () => {
-            clearInterval(timer);
-            stop();
-        };
-    }, [approvals, waits]);
+
+    const updateBadge = async (): Promise<void> => {
+        const { in_use, requests } = await approvals.inbox();
+        approvalBadge.set(in_use ? requests.length : null);
+    };
+    const { load } = useServerData(
+        wholeClient,
+        ["approvals badge"],
+        updateBadge,
+        waits ? WAITING_REFRESH_MS : IDLE_REFRESH_MS,
+    );
+
+    useEffect(() => approvals.onNotice(throttle(() => void load(), REFRESH_PAUSE_MS)), [approvals, load]);
     return null;
 }

@@ -35,7 +35,7 @@ export default function Approvals({ section, item }: Place) {
     const phone = useMedia(PHONE);
     const { value, error } = useServerData(
         alertsApiOf,
-        `inbox ${useStore(approvalBadge)}`,
+        ["approvals inbox", useStore(approvalBadge)],
         useApprovals().inbox,
         REFRESH_MS,
     );
@@ -93,7 +93,12 @@ function Section({
 
 function SetupSection({ section, item }: Place) {
     const t = useTranslation();
-    const { value: setup, error } = useServerData(alertsApiOf, "setup", useApprovals().setup, SETUP_REFRESH_MS);
+    const { value: setup, error } = useServerData(
+        alertsApiOf,
+        ["approvals setup"],
+        useApprovals().setup,
+        SETUP_REFRESH_MS,
+    );
     if (!setup)
         return (
             error && (

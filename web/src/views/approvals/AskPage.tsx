@@ -127,7 +127,9 @@ function AskDialog({ draft, onClose }: { draft: Draft; onClose: () => void }) {
     const approvals = useApprovals();
     const me = useClient().session.userId;
     const policy = decode<Policy>(draft.policy);
-    const { value: present, error } = useServerData(alertsApiOf, draft.roomId, () => approvals.membersOf(draft.roomId));
+    const { value: present, error } = useServerData(alertsApiOf, ["approvers in a room", draft.roomId], () =>
+        approvals.membersOf(draft.roomId),
+    );
     const absent = approversOf(policy).filter((user) => present && !present.includes(user));
     const enough = policy.groups.every(
         ({ members, needed }) => members.filter((user) => user !== me && !absent.includes(user)).length >= needed,

@@ -21,8 +21,8 @@ export function KeysPage({ setup }: { setup: Schemas["Setup"] }) {
     const me = useClient().session.userId;
     const action = useAlertAction();
     const ownKey = useOwnKey();
-    const own = useServerData(alertsApiOf, me, () => approvals.key(me), REFRESH_MS).value;
-    const { value: keys, error } = useServerData(alertsApiOf, "keys", async () =>
+    const own = useServerData(alertsApiOf, ["approval key", me], () => approvals.key(me), REFRESH_MS).value;
+    const { value: keys, error } = useServerData(alertsApiOf, ["approval keys", setup.can_see_keys], async () =>
         setup.can_see_keys ? approvals.keys() : [],
     );
     const [chosen, setChosen] = useState<KeyStatus | null>(null);

@@ -12,7 +12,9 @@ export function SetupSteps({ setup }: { setup: Schemas["Setup"] }) {
     const { list, policies } = currentDocuments(setup);
     const isShown = setup.can_propose_officers && policies.length === 0;
     const keys =
-        useServerData(alertsApiOf, `keys ${isShown}`, async () => (isShown ? approvals.keys() : [])).value ?? [];
+        useServerData(alertsApiOf, ["keys of the approval setup", isShown], async () =>
+            isShown ? approvals.keys() : [],
+        ).value ?? [];
     if (!isShown) return null;
     // A policy needs a requester and an approver.
     const hasKeys = keys.filter(({ confirmation }) => confirmation).length >= 2;

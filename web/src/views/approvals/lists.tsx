@@ -43,7 +43,7 @@ function History({ from, waiting }: { from?: number; waiting: Summary[] }) {
     const t = useTranslation();
     const approvals = useApprovals();
     const [more, setMore] = useState(false);
-    const { value, error } = useServerData(alertsApiOf, `history ${from}`, () => approvals.list(from));
+    const { value, error } = useServerData(alertsApiOf, ["approvals history", from], () => approvals.list(from));
     if (!value) return <ErrorLine error={error} />;
     return (
         <>
@@ -67,7 +67,9 @@ function RequestLink({ summary, myTurn }: { summary: Summary; myTurn: boolean })
     const t = useTranslation();
     const approvals = useApprovals();
     const request = decode<ApprovalRequest>(summary.payload);
-    const content = useServerData(alertsApiOf, summary.id, () => approvals.textOf(request, summary)).value;
+    const content = useServerData(alertsApiOf, ["text of an approval", summary.id], () =>
+        approvals.textOf(request, summary),
+    ).value;
     const time = listTime(request.created_at, useNow(), useLanguage());
     return (
         <Link

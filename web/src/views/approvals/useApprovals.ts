@@ -27,7 +27,7 @@ export function useRequest(id: string, expected: boolean): ServerData<RequestVie
         approvals
             .view(id)
             .catch((error) => (toFailure(error).kind === "not-found" ? ("unknown" as const) : Promise.reject(error)));
-    const resource = useServerData(alertsApiOf, id, load, follows ? REFRESH_MS : undefined);
+    const resource = useServerData(alertsApiOf, ["approval", id], load, follows ? REFRESH_MS : undefined);
     const view = resource.value;
     const canChange =
         view === "unknown" ? expected : !view || view.details.state === "open" || view.content === "unreadable";
@@ -40,7 +40,7 @@ export function useOwnKey(): string | false | null {
     const approvals = useApprovals();
     return useServerData(
         alertsApiOf,
-        "own key",
+        ["own key"],
         async () => (await approvals.ownKey()) ?? (false as const),
         OWN_KEY_REFRESH_MS,
     ).value;

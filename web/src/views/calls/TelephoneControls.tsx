@@ -27,7 +27,7 @@ export function TelephoneControls({ order, meetingId }: { order: CallOrder; meet
     const t = useTranslation();
     const { sdk } = useClient();
     const { allowsTelephones } = useStore(order);
-    const { value: details } = useServerData(wholeClient, `${meetingId} ${allowsTelephones}`, () =>
+    const { value: details } = useServerData(wholeClient, ["meeting", meetingId, allowsTelephones], () =>
         new MeetingsApi(sdk).get(meetingId),
     );
 

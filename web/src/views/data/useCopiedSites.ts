@@ -12,7 +12,7 @@ export function useCopiedSites(): CopiedSite[] {
     const hasSites = Boolean(useStore(useClient().sites)?.sites?.length);
     const { value } = useServerData(
         alertsApiOf,
-        `copied sites ${hasSites}`,
+        ["copied sites", hasSites],
         async (api) => (hasSites ? (await api.copiedSites()).sites : []),
         REFRESH_MS,
     );

@@ -1,5 +1,12 @@
-/** How views load data from the server. */
-import { useEffect, useRef, useState } from "react";
+/**
+ * How views load data from the server, on TanStack Query.
+ *
+ * Views with the same key share one request and one value. A key starts with a name that one function uses, followed by
+ * everything that the request depends on. A value is dropped with the last view that shows it, and belongs to one
+ * device, so nothing is left for the next person at a shared computer.
+ */
+import { focusManager, hashKey, notifyManager, QueryClient, useQuery, type QueryFilters } from "@tanstack/react-query";
+import { useCallback } from "react";
 import type { AlphornClient } from "../../client/client.ts";
 import { toFailure, type FailureKind } from "../../client/failures.ts";
 import type { TranslationKey } from "../../i18n/i18n.ts";
@@ -8,8 +15,14 @@ import { useClient } from "../ClientContext.ts";
 import { errorMessage } from "../errorMessage.ts";
 
 const RETRY_MS = 3_000;
+/** For this long, a polled value is not loaded again when the user returns to the page. */
+const FRESH_MS = 5_000;
+/** Asking again would get the same answer. */
+const FINAL_FAILURES: readonly FailureKind[] = ["forbidden", "not-found"];
 
 type ApiOf<Api> = (client: AlphornClient) => Api;
+
+export type DataKey = readonly [name: string, ...parameters: unknown[]];
 
 interface Outcome<T> {
     /** It stays after a failure, but never belongs to another key. */
@@ -26,66 +39,86 @@ export interface ServerData<T> extends Outcome<T> {
     set(value: T): void;
 }
 
-const mounted = new Map<() => Promise<void>, ApiOf<unknown>>();
+const NOTHING: Outcome<never> = { value: null, at: 0, failure: null };
+
+const queries = new QueryClient({
+    // A browser calls itself offline without the Internet, when the server may well be there.
+    defaultOptions: { queries: { networkMode: "always", gcTime: 0, retry: false, structuralSharing: false } },
+});
+
+// A control that shows a value must not flip back between its change and the next task.
+notifyManager.setScheduler(queueMicrotask);
+focusManager.setEventListener((onReturn) => {
+    const listener = (): void => onReturn();
+    globalThis.addEventListener?.("focus", listener);
+    globalThis.addEventListener?.("visibilitychange", listener);
+    return () => {
+        globalThis.removeEventListener?.("focus", listener);
+        globalThis.removeEventListener?.("visibilitychange", listener);
+    };
+});
+queries.mount();
 
 export const wholeClient = (client: AlphornClient): AlphornClient => client;
 
-/** Loads everything on the page again that came from this API. */
-export function reloadAll(apiOf: ApiOf<unknown>): void {
-    for (const [load, source] of mounted) if (source === apiOf) void load();
+/** A request that is under way may predate the change that is the reason to load. */
+async function reload(filters: QueryFilters): Promise<void> {
+    await queries.cancelQueries(filters);
+    await queries.refetchQueries({ ...filters, type: "active" });
 }
 
-/** Loads a value: again when `key` changes, after a failure, and `everyMs` after the last response. */
+/** Loads everything on the page again that came from this API. */
+export function reloadAll(apiOf: ApiOf<unknown>): void {
+    void reload({ predicate: (query) => query.meta?.apiOf === apiOf });
+}
+
+/**
+ * Loads a value: again when `key` changes, and after a failure. With `everyMs`, also that long after the last response
+ * while the page is visible, and when the user returns to it.
+ */
 export function useServerData<Api, T>(
     apiOf: ApiOf<Api>,
-    key: string,
+    key: DataKey,
     request: (api: Api) => Promise<T>,
     everyMs?: number,
 ): ServerData<T> {
     const client = useClient();
-    const empty = { key, value: null, at: 0, failure: null };
-    const [state, setState] = useState<Outcome<T> & { key: string }>(empty);
-    const loader = useRef<{ key: string; load(ask: typeof request): Promise<void> } | null>(null);
-    // biome-ignore lint/correctness/useExhaustiveDependencies: `request` is a new function each time, `key` stands for it
-    useEffect(() => {
-        let latest = 0;
-        let timer: ReturnType<typeof setTimeout> | undefined;
-        const load = async (ask = request): Promise<void> => {
-            const [round, at] = [++latest, performance.now()];
-            clearTimeout(timer);
-            const result = await ask(apiOf(client)).then(
-                (value) => ({ value, at, failure: null }),
-                (error) => {
-                    logFailure("useServerData", error);
-                    return { failure: toFailure(error).kind };
-                },
-            );
-            if (round !== latest) return;
-            setState((before) => ({ ...(before.key === key ? before : empty), ...result }));
-            const pauseMs = result.failure && result.failure !== "forbidden" ? RETRY_MS : everyMs;
-            if (pauseMs) timer = setTimeout(() => void load(), pauseMs);
-        };
-        loader.current = { key, load };
-        mounted.set(load, apiOf);
-        void load();
-        return () => {
-            latest += 1;
-            loader.current = null;
-            mounted.delete(load);
-            clearTimeout(timer);
-        };
-    }, [client, apiOf, key, everyMs]);
-    const outcome = state.key === key ? state : empty;
-    const load = async (ask: typeof request): Promise<void> => {
-        if (loader.current?.key === key) await loader.current.load(ask);
+    const queryKey = [client.session.deviceId, ...key];
+
+    const ask = async (): Promise<Outcome<T>> => {
+        const at = performance.now();
+        try {
+            return { value: await request(apiOf(client)), at, failure: null };
+        } catch (error) {
+            logFailure("useServerData", error);
+            return { ...(queries.getQueryData<Outcome<T>>(queryKey) ?? NOTHING), failure: toFailure(error).kind };
+        }
     };
+    const pauseAfter = (failure?: FailureKind | null): number | false =>
+        failure && !FINAL_FAILURES.includes(failure) ? RETRY_MS : (everyMs ?? false);
+
+    const { data: outcome = NOTHING } = useQuery(
+        {
+            queryKey,
+            queryFn: ask,
+            meta: { apiOf },
+            staleTime: everyMs ? FRESH_MS : 0,
+            refetchInterval: (query) => pauseAfter(query.state.data?.failure),
+            refetchOnWindowFocus: Boolean(everyMs),
+        },
+        queries,
+    );
+
+    const hash = hashKey(queryKey);
+    const load = useCallback(() => reload({ predicate: (query) => query.queryHash === hash }), [hash]);
+
     return {
         ...outcome,
         error: outcome.failure && errorMessage(outcome.failure),
-        load: () => load(request),
+        load,
         set: (value) => {
-            setState((before) => (before.key === key ? { ...before, value } : before));
-            void load(async () => value);
+            void queries.cancelQueries({ queryKey, exact: true }, { revert: false, silent: true });
+            queries.setQueryData(queryKey, { value, at: performance.now(), failure: null });
         },
     };
 }

@@ -6,7 +6,7 @@ import { useServerData, wholeClient } from "./useServerData.ts";
 
 export function useTelephony(): boolean {
     const hasCalls = useStore(callsAvailable);
-    const { value } = useServerData(wholeClient, `telephony ${hasCalls}`, async ({ sdk }) =>
+    const { value } = useServerData(wholeClient, ["telephony", hasCalls], async ({ sdk }) =>
         hasCalls ? new TelephonesApi(sdk).telephony() : null,
     );
 

@@ -34,8 +34,13 @@ const APPROVALS_NEEDED = 2;
 export default function Drills() {
     const t = useTranslation();
     const client = useClient();
-    const { value, failure, load } = useServerData(adminApiOf, "", () => fetchDrillStatus(client), REFRESH_MS);
-    const readiness = useServerData(adminApiOf, "", () => fetchReadiness(client), READINESS_REFRESH_MS).value;
+    const { value, failure, load } = useServerData(adminApiOf, ["drills"], () => fetchDrillStatus(client), REFRESH_MS);
+    const readiness = useServerData(
+        adminApiOf,
+        ["drill readiness"],
+        () => fetchReadiness(client),
+        READINESS_REFRESH_MS,
+    ).value;
     if (!value) return failure && <ErrorLine error={errorMessage(failure)} />;
     // Each kind shows its own approvals, and only one kind needs a standby site.
     const unmet = new Map(readiness?.kinds.flatMap((kind) => kind.unmet).map((one) => [one.condition, one]));

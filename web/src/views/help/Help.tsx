@@ -18,7 +18,7 @@ const WALL_SHEET = "wall-sheet";
 export default function Help({ topic }: { topic?: string }) {
     const t = useTranslation();
     const language = useLanguage();
-    const { value: topics, error } = useServerData(wholeClient, language, () => topicsIn(language));
+    const { value: topics, error } = useServerData(wholeClient, ["help", language], () => topicsIn(language));
     const id = TOPIC_IDS.find((one) => one === topic);
     const isOverview = !id && topic !== WALL_SHEET;
 

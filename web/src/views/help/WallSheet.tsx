@@ -48,10 +48,10 @@ export function WallSheetPage() {
     const t = useTranslation();
     const own = useLanguage();
     const [choice, setChoice] = useState<Language | "all">("all");
-    const { value: all, error } = useServerData(wholeClient, own, () => loadTranslations(own));
+    const { value: all, error } = useServerData(wholeClient, ["translations", own], () => loadTranslations(own));
 
     // An administrator may have entered the emergency number a moment ago.
-    useEffect(() => void organisation.load(), []);
+    useEffect(() => void organisation.load(0), []);
 
     if (!all) return <ErrorLine error={error} />;
 

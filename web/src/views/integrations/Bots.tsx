@@ -18,7 +18,7 @@ const secretsOf = (token: Schemas["BotToken"]): Secret[] => [
 
 export function Bots() {
     const t = useTranslation();
-    const { value, error } = useIntegrations("bots", (api) => api.bots());
+    const { value, error } = useIntegrations(["bots"], (api) => api.bots());
     const [bot, setBot] = useState<Schemas["NewBot"] | null>(null);
     return (
         <section className="hooks">

@@ -10,7 +10,7 @@ import { useIntegrations } from "./useIntegrations.ts";
 
 export default function RoomIntegrations({ roomId }: { roomId: string }) {
     const t = useTranslation();
-    const { value, error } = useIntegrations(roomId, (api) => api.roomHooks(roomId));
+    const { value, error } = useIntegrations(["hooks of a room", roomId], (api) => api.roomHooks(roomId));
     const [creating, setCreating] = useState<HookKind | null>(null);
     if (!value) return <ErrorLine error={error} />;
     const { hooks, encrypted, can_create: kinds } = value;

@@ -3,7 +3,7 @@ import { useMemo } from "react";
 import type { AlphornClient } from "../../client/client.ts";
 import { IntegrationsApi } from "../../client/integrations/api.ts";
 import { useClient } from "../ClientContext.ts";
-import { reloadAll, useServerData, type ServerData } from "../data/useServerData.ts";
+import { reloadAll, useServerData, type DataKey, type ServerData } from "../data/useServerData.ts";
 
 const REFRESH_MS = 5_000;
 
@@ -17,6 +17,6 @@ export function useIntegrationsApi(): IntegrationsApi {
 }
 
 /** Loads regularly, so that a first request shows up. */
-export function useIntegrations<T>(key: string | number, load: (api: IntegrationsApi) => Promise<T>): ServerData<T> {
-    return useServerData(apiOf, String(key), load, REFRESH_MS);
+export function useIntegrations<T>(key: DataKey, load: (api: IntegrationsApi) => Promise<T>): ServerData<T> {
+    return useServerData(apiOf, key, load, REFRESH_MS);
 }

@@ -7,6 +7,7 @@ import type { DirectoryUser } from "../../client/rooms/roomActions.ts";
 import { findColleagues, workLine, type Colleague } from "../../model/colleagues.ts";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
+import { useServerData, wholeClient } from "../data/useServerData.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { logged } from "../../model/failureLog.ts";
 import { useConnectionStatus } from "../state/connection.ts";
@@ -31,15 +32,8 @@ export function usePeople(words: string): FoundPeople {
     const store = colleaguesOf(useClient());
     const list = useStore(store);
     const isOffline = useConnectionStatus().state === "offline";
-    useEffect(() => {
-        if (isOffline) return;
-        const refresh = (): void => {
-            if (document.visibilityState === "visible") store.refresh(REFRESH_INTERVAL_MS / 2);
-        };
-        refresh();
-        const timer = setInterval(refresh, REFRESH_INTERVAL_MS);
-        return () => clearInterval(timer);
-    }, [store, isOffline]);
+    const refresh = async (): Promise<void> => void (isOffline || store.refresh(REFRESH_INTERVAL_MS / 2));
+    useServerData(wholeClient, ["colleagues", isOffline], refresh, REFRESH_INTERVAL_MS);
     const deferred = useDeferredValue(words);
     const known = useMemo(() => findColleagues(list.people, deferred), [list.people, deferred]);
     const { found, query } = useUserSearch(words);

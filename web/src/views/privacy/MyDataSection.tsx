@@ -11,7 +11,9 @@ import { useServerData, wholeClient } from "../data/useServerData.ts";
 export default function MyDataSection() {
     const t = useTranslation();
     const { userId } = useClient().session;
-    const { value: summary, error } = useServerData(wholeClient, userId, (client) => fetchSummary(client, userId));
+    const { value: summary, error } = useServerData(wholeClient, ["own data", userId], (client) =>
+        fetchSummary(client, userId),
+    );
     const details = (texts: CategoryTexts) => (
         <dl className="data-details sm">
             <dt>{t("privacy.who")}</dt>

@@ -19,11 +19,11 @@ function Overview({ onOpen }: { onOpen: (userId: string) => void }) {
     const t = useTranslation();
     const ownId = useClient().session.userId;
     const [search, setSearch] = useState("");
-    const found = useServerData(wholeClient, search, async (client) =>
+    const found = useServerData(wholeClient, ["people for privacy", search], async (client) =>
         search.trim() ? await findPeople(client, search) : null,
     );
     const people = found.value?.filter((person) => person.user_id !== ownId);
-    const erasures = useServerData(wholeClient, "", fetchErasures);
+    const erasures = useServerData(wholeClient, ["erasures"], fetchErasures);
     return (
         <>
             <section>

@@ -31,7 +31,7 @@ export function ErasureState({ erasure }: { erasure: Erasure }) {
 
 export function PersonFilePage({ userId, onBack }: { userId: string; onBack: () => void }) {
     const t = useTranslation();
-    const loaded = useServerData(wholeClient, userId, (client) => fetchPreview(client, userId));
+    const loaded = useServerData(wholeClient, ["person file", userId], (client) => fetchPreview(client, userId));
     const [isConfirming, setConfirming] = useState(false);
     const preview = loaded.value;
     useEffect(() => {

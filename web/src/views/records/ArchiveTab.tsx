@@ -24,7 +24,7 @@ type Installed = ArchiveSchemas["InstalledArchive"];
 export function ArchiveTab({ isManager }: { isManager: boolean }) {
     const t = useTranslation();
     const { sdk } = useClient();
-    const { value, error } = useServerData(alertsApiOf, "sealed archive", () => fetchArchiveStatus(sdk), REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, ["sealed archive"], () => fetchArchiveStatus(sdk), REFRESH_MS);
     return (
         <Page back="records" title={t("records.archive")}>
             <p className="muted al-narrow">{t("records.archiveHint")}</p>

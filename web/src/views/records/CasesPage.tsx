@@ -56,7 +56,7 @@ function CaseList({ from }: { from?: number }) {
     const t = useTranslation();
     const api = useCases();
     const [showsOlder, setShowsOlder] = useState(false);
-    const { value, error } = useServerData(alertsApiOf, `cases ${from}`, () => api.list(from), REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, ["cases", from], () => api.list(from), REFRESH_MS);
     return (
         <>
             <ErrorLine error={error} />

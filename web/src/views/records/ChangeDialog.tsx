@@ -21,7 +21,7 @@ interface Props {
 export function ChangeDialog({ title, change, proposal, onClose }: Props) {
     const t = useTranslation();
     const api = useRecords();
-    const { value: preview, error } = useServerData(alertsApiOf, JSON.stringify(change), () => api.preview(change));
+    const { value: preview, error } = useServerData(alertsApiOf, ["change preview", change], () => api.preview(change));
     const proposes = !proposal && preview?.needs_second_person !== false;
     return (
         <FormDialog

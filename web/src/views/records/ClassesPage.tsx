@@ -24,7 +24,7 @@ export function ClassesPage({ proposals }: { proposals: readonly Schemas["Propos
     const t = useTranslation();
     const language = useLanguage();
     const api = useRecords();
-    const { value, error } = useServerData(alertsApiOf, "classes", api.classes, REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, ["classes"], api.classes, REFRESH_MS);
     const [editing, setEditing] = useState<Listed | "new" | null>(null);
     const [change, setChange] = useState<Change | null>(null);
     const isWaiting = (id: string) =>
@@ -88,7 +88,7 @@ export function ClassFacts({ rules }: { rules: Schemas["Class"] }) {
 function StoppedDisposal() {
     const t = useTranslation();
     const api = useRecords();
-    const { value } = useServerData(alertsApiOf, "disposal", api.disposal, REFRESH_MS);
+    const { value } = useServerData(alertsApiOf, ["disposal"], api.disposal, REFRESH_MS);
     if (!value?.stopped_of) return null;
     return (
         <div className="al-note urgent stack al-narrow" role="status">

@@ -23,7 +23,7 @@ export function ContentChecksPage() {
     const before = pages.at(-1);
     const { value, error } = useServerData(
         alertsApiOf,
-        `content checks ${before}`,
+        ["content checks", before],
         () => api.contentChecks(before),
         REFRESH_MS,
     );

@@ -103,7 +103,7 @@ function useWeakening(listed: Schemas["ListedContentRule"] | undefined, rule: Ru
         isValid && {
             save_content_rule: { rule_id: listed.rule_id, rule: { ...rule, name: listed.rule.name, advice: "" } },
         };
-    const { value } = useServerData(alertsApiOf, JSON.stringify(change ?? null), async () => {
+    const { value } = useServerData(alertsApiOf, ["needs a second person", change], async () => {
         return change ? (await api.preview(change)).needs_second_person : false;
     });
     return useLatest(value) ?? false;

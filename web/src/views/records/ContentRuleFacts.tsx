@@ -33,7 +33,7 @@ type RuleChange = Extract<Schemas["ComplianceChange"], { save_content_rule: unkn
 /** A rule before and after a proposal. */
 export function ContentRuleComparison({ change: { rule_id, rule } }: { change: RuleChange }) {
     const t = useTranslation();
-    const { value } = useServerData(alertsApiOf, "content rules", useRecords().contentRules);
+    const { value } = useServerData(alertsApiOf, ["facts of content rules"], useRecords().contentRules);
     const before = value?.rules.find((listed) => listed.rule_id === rule_id)?.rule;
     const lost = rule ? (before?.terms?.filter((term) => !rule.terms?.includes(term)) ?? []) : [];
     return (

@@ -17,7 +17,7 @@ import { alertsApiOf } from "../data/useAlerts.ts";
 export function ContentRulesPage({ proposals }: { proposals: readonly Schemas["Proposal"][] }) {
     const t = useTranslation();
     const api = useRecords();
-    const { value, error } = useServerData(alertsApiOf, "content rules", api.contentRules, REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, ["content rules"], api.contentRules, REFRESH_MS);
     const [editing, setEditing] = useState<Schemas["ListedContentRule"] | "new" | null>(null);
     const isWaiting = (id: string) =>
         proposals.some(({ change }) => "save_content_rule" in change && change.save_content_rule.rule_id === id);

@@ -16,7 +16,7 @@ export function HeldRooms({ id, count }: { id: string; count: number }) {
     const api = useRecords();
     const isReviewer = useStore(complianceRoles)?.reviewer;
     const [isRequesting, setRequesting] = useState(false);
-    const { value, error } = useServerData(wholeClient, `${id} ${count}`, () => api.heldRooms(id));
+    const { value, error } = useServerData(wholeClient, ["held rooms", id, count], () => api.heldRooms(id));
     if (!value) return <ErrorLine error={error} />;
     const { archived, unreadable, has_more } = value;
     return (

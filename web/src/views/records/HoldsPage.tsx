@@ -27,7 +27,7 @@ export function HoldsPage({ proposals }: { proposals: readonly Schemas["Proposal
     const [placing, setPlacing] = useState(false);
     const { value, error } = useServerData(
         alertsApiOf,
-        `holds ${list}`,
+        ["holds", list],
         () => api.holds(list === "released"),
         REFRESH_MS,
     );

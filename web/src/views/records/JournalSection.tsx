@@ -17,7 +17,7 @@ const ALARMS = {
 export function JournalSection() {
     const t = useTranslation();
     const { sdk } = useClient();
-    const { value, error } = useServerData(alertsApiOf, "journal", () => fetchJournalStatus(sdk), REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, ["journal"], () => fetchJournalStatus(sdk), REFRESH_MS);
     return (
         <section className="card al-box al-narrow">
             <h2>{t("records.journal")}</h2>

@@ -82,7 +82,7 @@ function Sections({ section, roles, isAdministrator }: SectionsProps) {
     const phone = useMedia(PHONE);
     const api = useRecords();
     const load = async () => (isManager ? (await api.proposals()).proposals : []);
-    const { value: proposals, error } = useServerData(alertsApiOf, `proposals ${isManager}`, load, REFRESH_MS);
+    const { value: proposals, error } = useServerData(alertsApiOf, ["proposals", isManager], load, REFRESH_MS);
     const first = isManager ? "holds" : roles.auditor ? "evidence" : isAdministrator ? "roles" : "cases";
     const current = section ?? (phone ? "" : first);
     const link = (to: string, label: TranslationKey, Icon: LucideIcon, badge = 0) => (

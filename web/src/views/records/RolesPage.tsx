@@ -26,7 +26,7 @@ const ROLES = [
 export function RolesPage() {
     const t = useTranslation();
     const canAssign = useAdministrator();
-    const { value, error } = useServerData(alertsApiOf, "compliance roles", useRecords().roles);
+    const { value, error } = useServerData(alertsApiOf, ["compliance roles"], useRecords().roles);
     const [editing, setEditing] = useState<Holder | null>(null);
     const edit = ({ user_id }: { user_id: string }): void =>
         setEditing(

@@ -88,7 +88,7 @@ export function RequestDialog({ initial = [], onClose }: { initial?: Schemas["Ro
     const t = useTranslation();
     const api = useCases();
     const ownKey = useOwnKey();
-    const { value: list, error } = useServerData(alertsApiOf, "case rooms", api.rooms);
+    const { value: list, error } = useServerData(alertsApiOf, ["case rooms"], api.rooms);
     // Administrators see the id in the audit log, so it says nothing about the case.
     const [id] = useState(() => randomHex(6));
     const [chosen, setChosen] = useState<readonly Schemas["Room"][]>(initial);
@@ -201,7 +201,7 @@ export function TrustDialog({ onClose }: { onClose: () => void }) {
     const t = useTranslation();
     const api = useCases();
     const ownKey = useOwnKey();
-    const { value: trust, error } = useServerData(alertsApiOf, "case trust", api.trust);
+    const { value: trust, error } = useServerData(alertsApiOf, ["case trust"], api.trust);
     const download = async (): Promise<void> => saveFile(new Blob([JSON.stringify(trust, null, 2)]), "trust.json");
     return (
         <FormDialog

@@ -43,7 +43,7 @@ export function Outsiders({ groups }: { groups?: readonly string[] }) {
     const t = useTranslation();
     const [search, setSearch] = useState("");
     const query = new URLSearchParams({ search, ...(groups && { groups: groups.join() }) });
-    const data = useServerData(alertsApiOf, String(query), (api) => api.entry(query), REFRESH_MS);
+    const data = useServerData(alertsApiOf, ["outsiders", String(query)], (api) => api.entry(query), REFRESH_MS);
     const found = useLatest(data.value);
     if (!found) return <ErrorLine error={data.error} />;
     if (!found.opening && !groups) return <p>{t("security.entryClosed")}</p>;

@@ -43,7 +43,7 @@ async function fetchReach(): Promise<Reach> {
 export function PhoneSection() {
     const t = useTranslation();
     const { state } = useStore(useClient().security);
-    const { value: reach, error } = useServerData(wholeClient, "phone", fetchReach);
+    const { value: reach, error } = useServerData(wholeClient, ["phone"], fetchReach);
     if (!reach) return <ErrorLine error={error} />;
 
     if (state === "unverified")

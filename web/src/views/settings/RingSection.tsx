@@ -32,7 +32,7 @@ const IS_IPHONE =
 const apiOf = ({ sdk }: AlphornClient): ReturnType<typeof pushApi> => pushApi(sdk);
 
 function usePushDevices(): ServerData<PushDevices> {
-    return useServerData(apiOf, "devices", (api) => api.devices(), REFRESH_MS);
+    return useServerData(apiOf, ["push devices"], (api) => api.devices(), REFRESH_MS);
 }
 
 export function RingSection() {

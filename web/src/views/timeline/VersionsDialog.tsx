@@ -20,7 +20,9 @@ export default function VersionsDialog({
 }) {
     const t = useTranslation();
     const language = useLanguage();
-    const { value, error } = useServerData(wholeClient, eventId, ({ sdk }) => fetchVersions(sdk, roomId, eventId));
+    const { value, error } = useServerData(wholeClient, ["versions", eventId], ({ sdk }) =>
+        fetchVersions(sdk, roomId, eventId),
+    );
     return (
         <Dialog title={t("timeline.versions")} closeLabel={t("shell.close")} onClose={onClose}>
             <ErrorLine error={error} />

@@ -34,7 +34,7 @@ function useRoomNames(entries: readonly AuditEntry[]): ReadonlyMap<string, strin
     const names = useRef(new Map<string, string>()).current;
     const ids = useAdministrator() ? [...new Set(entries.flatMap((one) => roomOf(one) ?? []))] : [];
 
-    useServerData(adminApiOf, `room names ${ids.join()}`, async (admin) => {
+    useServerData(adminApiOf, ["room names", ids], async (admin) => {
         for (const id of ids) {
             if (names.has(id)) continue;
 
@@ -57,7 +57,7 @@ function recordedName({ action, details, refused }: AuditEntry): string | undefi
 export function useTargetNames(entries: readonly AuditEntry[]): (entry: AuditEntry) => string {
     const aboutGroups = entries.filter(targetsGroup);
     const needsList = useAdministrator() && !aboutGroups.every(recordedName);
-    const { value: current } = useServerData(adminApiOf, `group names ${needsList}`, async (admin) =>
+    const { value: current } = useServerData(adminApiOf, ["group names", needsList], async (admin) =>
         needsList ? fetchGroupNames(admin) : null,
     );
     const rooms = useRoomNames(entries);

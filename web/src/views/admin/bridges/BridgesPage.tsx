@@ -25,7 +25,7 @@ export function BridgesPage() {
     const t = useTranslation();
     const language = useLanguage();
     const api = new BridgesApi(useClient());
-    const { value: bridges, failure, load } = useServerData(adminApiOf, "", () => api.list(), REFRESH_MS);
+    const { value: bridges, failure, load } = useServerData(adminApiOf, ["bridges"], () => api.list(), REFRESH_MS);
     const [adding, setAdding] = useState(false);
     const [open, setOpen] = useState<string | null>(null);
     const columns = [

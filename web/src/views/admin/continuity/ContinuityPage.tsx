@@ -46,7 +46,12 @@ export function ContinuityPage() {
     const t = useTranslation();
     const client = useClient();
     const language = useLanguage();
-    const { value, failure, load } = useServerData(adminApiOf, "", () => fetchBackupStatus(client), REFRESH_MS);
+    const { value, failure, load } = useServerData(
+        adminApiOf,
+        ["backups"],
+        () => fetchBackupStatus(client),
+        REFRESH_MS,
+    );
     const [isUnmuting, setUnmuting] = useState(false);
     return (
         <Page title={t("adminContinuity.title")} state={t("adminContinuity.about")}>

@@ -19,11 +19,16 @@ const LISTS_INTERVAL_MS = 10_000;
 
 export function DirectoryPage() {
     const t = useTranslation();
-    const overview = useServerData(adminApiOf, "", (admin) => admin.call("get", "/directory"), INTERVAL_MS);
-    const groups = useServerData(adminApiOf, "", (admin) => admin.call("get", "/directory/groups"), LISTS_INTERVAL_MS);
+    const overview = useServerData(adminApiOf, ["directory"], (admin) => admin.call("get", "/directory"), INTERVAL_MS);
+    const groups = useServerData(
+        adminApiOf,
+        ["directory groups"],
+        (admin) => admin.call("get", "/directory/groups"),
+        LISTS_INTERVAL_MS,
+    );
     const assignments = useServerData(
         adminApiOf,
-        "",
+        ["directory assignments"],
         (admin) => admin.call("get", "/directory/assignments"),
         INTERVAL_MS,
     );

@@ -13,7 +13,9 @@ const patternsOf = (text: string): string[] => text.split("\n").filter((line) =>
 export function RoomRule() {
     const t = useTranslation();
     const [isEditing, setEditing] = useState(false);
-    const { value, error, load } = useServerData(adminApiOf, "", (admin) => admin.call("get", "/directory/room_rule"));
+    const { value, error, load } = useServerData(adminApiOf, ["room rule"], (admin) =>
+        admin.call("get", "/directory/room_rule"),
+    );
 
     return (
         <section className="dir-section" aria-label={t("adminDirectory.roomRule")}>
@@ -43,7 +45,7 @@ function RuleDialog({ patterns, onDone, onClose }: { patterns: string[]; onDone:
     const admin = useAdminApi();
     const [text, setText] = useState(patterns.join("\n"));
     const previewed = useDebounced(text);
-    const { value: preview, error } = useServerData(adminApiOf, previewed, (api) =>
+    const { value: preview, error } = useServerData(adminApiOf, ["room rule preview", previewed], (api) =>
         api.call("put", "/directory/room_rule", { body: { patterns: patternsOf(previewed), dry_run: true } }),
     );
 

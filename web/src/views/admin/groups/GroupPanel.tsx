@@ -33,7 +33,7 @@ export function GroupPanel({ groupId, onChange, onReload }: Props) {
     const language = useLanguage();
     const { value, failure, set } = useServerData(
         adminApiOf,
-        groupId,
+        ["group", groupId],
         (admin) => admin.call("get", "/groups/{group_id}", { path: { group_id: groupId } }),
         INTERVAL_MS,
     );

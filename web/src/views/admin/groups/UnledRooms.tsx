@@ -67,7 +67,9 @@ function LeaderDialog({ room, onDone, onClose }: { room: UnledRoom; onDone: () =
     const t = useTranslation();
     const admin = useAdminApi();
     const [leader, setLeader] = useState("");
-    const { value, error } = useServerData(adminApiOf, room.group_id, (api) => membersOf(api, room.group_id));
+    const { value, error } = useServerData(adminApiOf, ["group members", room.group_id], (api) =>
+        membersOf(api, room.group_id),
+    );
     const members = (value ?? [])
         .filter((member) => !member.locked && !member.deactivated && !member.suspended)
         .sort((one, other) => personName(one).localeCompare(personName(other)));

@@ -46,7 +46,7 @@ export function InvitationsPage() {
     const current = useLanguage();
     const admin = useAdminApi();
     const imported = useStore(importedPeople);
-    const { value: waiting, failure, load } = useServerData(adminApiOf, "to invite", peopleToInvite);
+    const { value: waiting, failure, load } = useServerData(adminApiOf, ["to invite"], peopleToInvite);
     const [scope, setScope] = useState<Scope>("imported");
     const [life, setLife] = useState<Expiry>("month");
     const [language, setLanguage] = useState<Language>(current);
@@ -57,7 +57,7 @@ export function InvitationsPage() {
     const people = scope === "imported" && fromImport.length > 0 ? fromImport : (waiting ?? []);
     const mails = useServerData(
         adminApiOf,
-        "mails",
+        ["mails"],
         (admin) => admin.call("get", "/people/invitation_mails"),
         MAIL_INTERVAL_MS,
     );

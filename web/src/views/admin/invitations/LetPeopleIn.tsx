@@ -29,7 +29,12 @@ export function LetPeopleIn() {
     const language = useLanguage();
     const action = useAlertAction();
     const [isAsking, setAsking] = useState(false);
-    const { value, error } = useServerData(alertsApiOf, "entry", (api) => api.entry(new URLSearchParams()), REFRESH_MS);
+    const { value, error } = useServerData(
+        alertsApiOf,
+        ["entry"],
+        (api) => api.entry(new URLSearchParams()),
+        REFRESH_MS,
+    );
     const opening = value?.opening;
 
     return (
@@ -63,7 +68,7 @@ function OpeningDialog({ onClose }: { onClose: () => void }) {
     const t = useTranslation();
     const form = useId();
     const action = useAlertAction();
-    const { value: known, error } = useServerData(adminApiOf, "all groups", allGroups);
+    const { value: known, error } = useServerData(adminApiOf, ["all groups"], allGroups);
     const [groups, setGroups] = useState<string[]>([]);
     const toggle = (id: string): void =>
         setGroups(groups.includes(id) ? groups.filter((other) => other !== id) : [...groups, id]);

@@ -9,7 +9,7 @@ import { KIND_LABELS } from "./holdingLabels.ts";
 export function HoldingsNotice({ userId }: { userId: string }) {
     const t = useTranslation();
     const language = useLanguage();
-    const { value } = useServerData(adminApiOf, userId, (admin) =>
+    const { value } = useServerData(adminApiOf, ["holdings of a person", userId], (admin) =>
         admin.call("get", "/holdings/people/{user_id}", { path: { user_id: userId } }),
     );
     if (!value || value.holdings.length === 0) return null;

@@ -36,7 +36,7 @@ export function LeavingPage({ item }: { item: string }) {
     const t = useTranslation();
     const top = useRef<HTMLDivElement>(null);
     const [outcomes, setOutcomes] = useState<Outcome[] | null>(null);
-    const { value, error, at, load } = useServerData(adminApiOf, item, (admin) =>
+    const { value, error, at, load } = useServerData(adminApiOf, ["leaver", item], (admin) =>
         item === UNOWNED
             ? admin.call("get", "/holdings/unowned")
             : admin.call("get", "/holdings/people/{user_id}", { path: { user_id: item } }),

@@ -18,7 +18,7 @@ const REFRESH_MS = 3000;
 
 export function CallsPage() {
     const t = useTranslation();
-    const { value, failure } = useServerData(adminApiOf, "", (admin) => admin.call("get", "/calls"), REFRESH_MS);
+    const { value, failure } = useServerData(adminApiOf, ["calls"], (admin) => admin.call("get", "/calls"), REFRESH_MS);
     return (
         <Page title={t("shell.calls")} state={t("adminCalls.about")}>
             {failure && <ErrorLine error={errorMessage(failure)} />}

@@ -33,9 +33,13 @@ const HEALTH: Record<NodeHealth, { words: TranslationKey; tone: string; icon: Lu
 export function NodesPage() {
     const t = useTranslation();
     const language = useLanguage();
-    const { value: nodes, failure, load } = useServerData(adminApiOf, "", (admin) => admin.nodes(), NODES_EVERY_MS);
+    const {
+        value: nodes,
+        failure,
+        load,
+    } = useServerData(adminApiOf, ["nodes"], (admin) => admin.nodes(), NODES_EVERY_MS);
     const client = useClient();
-    const checks = useServerData(adminApiOf, "", () => fetchFindings(client), CHECKS_EVERY_MS);
+    const checks = useServerData(adminApiOf, ["findings"], () => fetchFindings(client), CHECKS_EVERY_MS);
     if (!nodes) {
         return (
             <Page title={t("admin.nodes")} state={t("adminNodes.about")}>

@@ -30,7 +30,12 @@ export function OperationPage() {
     const t = useTranslation();
     const language = useLanguage();
     const client = useClient();
-    const { value: report, failure } = useServerData(adminApiOf, "", () => fetchOperationReport(client), REFRESH_MS);
+    const { value: report, failure } = useServerData(
+        adminApiOf,
+        ["operation"],
+        () => fetchOperationReport(client),
+        REFRESH_MS,
+    );
     const state = report
         ? t("adminOperation.since", {
               since: formatDateTime(report.since_ms, language),

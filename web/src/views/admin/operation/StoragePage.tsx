@@ -16,7 +16,7 @@ export function StoragePage() {
     const t = useTranslation();
     const language = useLanguage();
     const isAdministrator = useAdministrator();
-    const { value, failure } = useServerData(adminApiOf, "", (admin) => admin.call("get", "/storage"), 30_000);
+    const { value, failure } = useServerData(adminApiOf, ["storage"], (admin) => admin.call("get", "/storage"), 30_000);
     if (!value) {
         return (
             <Page title={t("admin.storage")} state={t("adminNodes.storageAbout")}>

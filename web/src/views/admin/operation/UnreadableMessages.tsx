@@ -10,7 +10,12 @@ const PEOPLE_SHOWN = 10;
 
 export function UnreadableMessages() {
     const t = useTranslation();
-    const { value } = useServerData(adminApiOf, "", (admin) => admin.call("get", "/unreadable_messages"), REFRESH_MS);
+    const { value } = useServerData(
+        adminApiOf,
+        ["unreadable messages"],
+        (admin) => admin.call("get", "/unreadable_messages"),
+        REFRESH_MS,
+    );
     if (!value) return null;
     return (
         <section className="card recent unreadable">

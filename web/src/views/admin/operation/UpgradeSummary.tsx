@@ -9,7 +9,12 @@ const EVERY_MS = 5000;
 
 export function UpgradeSummary() {
     const t = useTranslation();
-    const { value: upgrade } = useServerData(adminApiOf, "", (admin) => admin.call("get", "/upgrade"), EVERY_MS);
+    const { value: upgrade } = useServerData(
+        adminApiOf,
+        ["upgrade"],
+        (admin) => admin.call("get", "/upgrade"),
+        EVERY_MS,
+    );
     if (!upgrade || upgrade.stage === "settled") return null;
     if (upgrade.stage === "overdue") {
         const late = upgrade.nodes.filter((node) => node.restart?.is_overdue).map((node) => node.node);

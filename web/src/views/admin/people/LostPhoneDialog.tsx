@@ -34,7 +34,7 @@ export function LostPhoneDialog({ details: { person, devices, history }, onReloa
     const admin = useAdminApi();
     const path = { user_id: person.user_id };
     const isOwn = person.user_id === useClient().session.userId;
-    const { value: phone, error } = useServerData(adminApiOf, person.user_id, (api) =>
+    const { value: phone, error } = useServerData(adminApiOf, ["lost phone", person.user_id], (api) =>
         api.call("get", "/holdings/people/{user_id}/phone", { path }),
     );
     const [spared, setSpared] = useState<readonly string[]>([]);

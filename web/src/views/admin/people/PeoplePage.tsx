@@ -35,7 +35,7 @@ export function PeoplePage({ item, hidden }: { item?: string; hidden: boolean })
     const { of, list } = usePagedList<Person>(`${kind} ${wanted}`, (admin, from) =>
         admin.call("get", "/people", { query: { search: wanted, kind, from } }),
     );
-    const holdings = useServerData(adminApiOf, "", (admin) => admin.call("get", "/holdings"));
+    const holdings = useServerData(adminApiOf, ["holdings"], (admin) => admin.call("get", "/holdings"));
     const phone = useMedia(PHONE);
     const openImport = (): void => router.go({ page: "admin", section: "import" });
     const open = (person: Person): void =>

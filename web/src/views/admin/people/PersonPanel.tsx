@@ -34,7 +34,7 @@ interface Props {
 
 export function PersonPanel({ userId, onChange, onReload }: Props) {
     const t = useTranslation();
-    const { value, failure, load, set } = useServerData(adminApiOf, userId, (admin) =>
+    const { value, failure, load, set } = useServerData(adminApiOf, ["person", userId], (admin) =>
         admin.call("get", "/people/{user_id}", { path: { user_id: userId } }),
     );
     const [act, setAct] = useState<PersonAction | null>(null);

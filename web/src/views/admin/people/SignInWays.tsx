@@ -17,7 +17,9 @@ export function SignInWays({ userId }: { userId: string }) {
     const t = useTranslation();
     const { sdk, session } = useClient();
     const hasPages = Boolean(useSignInOptions()?.origins.length);
-    const { value: ways, load } = useServerData(adminApiOf, userId, () => fetchSignInWays(sdk, userId));
+    const { value: ways, load } = useServerData(adminApiOf, ["sign-in ways", userId], () =>
+        fetchSignInWays(sdk, userId),
+    );
     const [dialog, setDialog] = useState<"code" | "reset" | number | null>(null);
     const hasFactors = ways !== null && (ways.passkeys > 0 || ways.authenticator_app);
     if (!ways || (!hasPages && !hasFactors)) return null;

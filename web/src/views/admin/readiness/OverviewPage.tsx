@@ -43,7 +43,7 @@ export function OverviewPage() {
         load,
     } = useServerData(
         adminApiOf,
-        "",
+        ["overview"],
         async (admin) => {
             const [findings, readiness, coverage, backups, nodes, storage, reports, settings, acts] = await Promise.all(
                 [

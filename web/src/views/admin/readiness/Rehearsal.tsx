@@ -1,5 +1,5 @@
 /** Starts the rehearsal of an outage, and names those who would be missed without the Internet. */
-import { useState } from "react";
+import { useId, useState } from "react";
 import type { Schemas } from "../../../client/alerts/api.ts";
 import { Button } from "../../../design/Button.tsx";
 import { language } from "../../../i18n/i18n.ts";
@@ -55,7 +55,12 @@ const UNCONFIRMED_REFRESH_MS = 60_000;
 /** How many count as reached although nothing shows that it got to them in person. */
 export function Unconfirmed({ reached }: { reached: number }) {
     const t = useTranslation();
-    const { value } = useServerData(alertsApiOf, String(reached), (api) => api.lastRehearsal(), UNCONFIRMED_REFRESH_MS);
+    const { value } = useServerData(
+        alertsApiOf,
+        ["last rehearsal", reached],
+        (api) => api.lastRehearsal(),
+        UNCONFIRMED_REFRESH_MS,
+    );
     return (
         !!value?.unconfirmed && <p className="sm">{t("adminReadiness.unconfirmed", { count: value.unconfirmed })}</p>
     );
@@ -80,7 +85,7 @@ export function MissedPeople(props: MissedProps) {
 
 function MissedList({ count, load }: MissedProps) {
     const t = useTranslation();
-    const { value, failure } = useServerData(adminApiOf, String(count), () =>
+    const { value, failure } = useServerData(adminApiOf, ["missed people", useId(), count], () =>
         language.loadNamespace("alerts").then(load),
     );
     if (!value) return failure ? <ErrorLine error={errorMessage(failure)} /> : <Skeleton />;

@@ -18,7 +18,7 @@ const REFRESH_MS = 30_000;
 export function SignInServices({ reload }: { reload: () => void }) {
     const t = useTranslation();
     const { sdk } = useClient();
-    const { value, load } = useServerData(adminApiOf, "", () => fetchSignInServices(sdk), REFRESH_MS);
+    const { value, load } = useServerData(adminApiOf, ["sign-in services"], () => fetchSignInServices(sdk), REFRESH_MS);
     const [wanted, setWanted] = useState<SignInService | null>(null);
     if (!value?.services.length) return null;
     const nameOf = ({ id, name }: SignInService): string =>

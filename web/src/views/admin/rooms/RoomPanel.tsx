@@ -32,17 +32,19 @@ const PURGE_POLL_MS = 3_000;
 
 export function RoomPanel({ roomId, onChange }: { roomId: string; onChange: (room: Room) => void }) {
     const t = useTranslation();
-    const { value, failure, load, set } = useServerData(adminApiOf, roomId, (admin) =>
-        admin.call("get", "/rooms/{room_id}", { path: { room_id: roomId } }),
+    const [isPurging, setPurging] = useState(false);
+    const { value, failure, load, set } = useServerData(
+        adminApiOf,
+        ["room", roomId],
+        (admin) => admin.call("get", "/rooms/{room_id}", { path: { room_id: roomId } }),
+        isPurging ? PURGE_POLL_MS : undefined,
     );
     const [act, setAct] = useState<RoomAdminAction | null>(null);
     const purge = value?.room.purge;
     // biome-ignore lint/correctness/useExhaustiveDependencies: only the state of the purge matters
     useEffect(() => {
         if (purge === "done") onChange(value!.room);
-        if (purge !== "under_way") return;
-        const timer = setInterval(() => void load(), PURGE_POLL_MS);
-        return () => clearInterval(timer);
+        setPurging(purge === "under_way");
     }, [purge]);
     const changed = (room: Room): void => {
         if (value) set({ ...value, room });

@@ -24,7 +24,7 @@ export function OfficersForm({ stored, onSaved }: { stored: Settings; onSaved: (
     const t = useTranslation();
     const admin = useAdminApi();
     const recovery = recoveryOf(useClient());
-    const known = useServerData(adminApiOf, stored.recovery_officers.join(" "), (api) =>
+    const known = useServerData(adminApiOf, ["recovery officers", stored.recovery_officers], (api) =>
         Promise.all(
             stored.recovery_officers.map(
                 async (id) => (await api.call("get", "/people/{user_id}", { path: { user_id: id } })).person,

@@ -28,7 +28,7 @@ import { adminApiOf } from "../../../client/admin/admin.ts";
 
 export function SettingsPage() {
     const t = useTranslation();
-    const { value, failure, set } = useServerData(adminApiOf, "", (admin) => admin.call("get", "/settings"));
+    const { value, failure, set } = useServerData(adminApiOf, ["settings"], (admin) => admin.call("get", "/settings"));
     return (
         <Page
             title={t("admin.settings")}
@@ -239,7 +239,7 @@ function SettingsForm({ stored, onSaved }: { stored: Settings; onSaved: (setting
                     run={async (reason) => {
                         onSaved(await admin.call("patch", "/settings", { body: { ...change, reason } }));
                         setChecked(false);
-                        void organisation.load();
+                        void organisation.load(0);
                     }}
                     onClose={() => setSaving(false)}
                 >

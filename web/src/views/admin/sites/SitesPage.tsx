@@ -27,7 +27,12 @@ const hasWrongClock = (site: SiteStatus): boolean => Math.abs(site.clock_skew_ms
 export function SitesPage() {
     const t = useTranslation();
     const client = useClient();
-    const { value, failure, load } = useServerData(adminApiOf, "", () => fetchFederationStatus(client), REFRESH_MS);
+    const { value, failure, load } = useServerData(
+        adminApiOf,
+        ["federation"],
+        () => fetchFederationStatus(client),
+        REFRESH_MS,
+    );
     const [repairing, setRepairing] = useState<string | null>(null);
     return (
         <Page

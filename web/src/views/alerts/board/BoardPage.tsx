@@ -30,7 +30,7 @@ const AUTOMATIC_SENDER = /^(@_alerts|site|source|place|phone):/;
 
 export function BoardPage({ id }: { id: string }) {
     const t = useTranslation();
-    const { value: board, at, error } = useServerData(alertsApiOf, id, (api) => api.board(id), REFRESH_MS);
+    const { value: board, at, error } = useServerData(alertsApiOf, ["board", id], (api) => api.board(id), REFRESH_MS);
     if (!board)
         return (
             <Page title={t("shell.alerts")}>

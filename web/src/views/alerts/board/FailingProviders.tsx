@@ -2,14 +2,13 @@
 import { Name } from "../../../design/Name.tsx";
 import { useTranslation } from "../../useTranslation.ts";
 import { CHANNEL_LABELS } from "../../parts/alertLabels.ts";
-import { useServerData } from "../../data/useServerData.ts";
-import { alertsApiOf } from "../../data/useAlerts.ts";
+import { useChannels } from "../../data/alertQueries.ts";
 
 const REFRESH_MS = 10_000;
 
 export function FailingProviders() {
     const t = useTranslation();
-    const { value } = useServerData(alertsApiOf, "channels", (api) => api.channels(), REFRESH_MS);
+    const { value } = useChannels(REFRESH_MS);
     return value?.channels.flatMap(({ channel, providers, waiting }) =>
         providers
             .filter(({ error }) => error && waiting > 0)

@@ -46,7 +46,7 @@ export function Recipients({ board, canAnswer }: { board: Board; canAnswer: bool
     const start = starts.at(-1) ?? { statuses: FILTERS[filter], from: "" };
     const { value, error } = useServerData(
         alertsApiOf,
-        JSON.stringify(sought ?? start),
+        ["recipients", board.alert.id, sought ?? start],
         async (api) =>
             sought
                 ? { ...(await api.recipients(board.alert.id, { user_id: sought.user_id })), next: null }

@@ -22,7 +22,7 @@ export function Shortlist({ alert, filter, title, hint }: Props) {
     const [from, setFrom] = useState("");
     const { value, error } = useServerData(
         alertsApiOf,
-        from,
+        ["shortlist", alert.id, filter, from],
         (api) => api.recipients(alert.id, { [filter]: "true", from, limit: "100" }),
         REFRESH_MS,
     );

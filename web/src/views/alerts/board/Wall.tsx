@@ -27,7 +27,7 @@ async function loadWall(api: AlertsApi, id?: string): Promise<{ board: Board | n
 
 export function Wall({ id }: { id?: string }) {
     const t = useTranslation();
-    const { value, at, error } = useServerData(alertsApiOf, `wall ${id}`, (api) => loadWall(api, id), REFRESH_MS);
+    const { value, at, error } = useServerData(alertsApiOf, ["wall", id], (api) => loadWall(api, id), REFRESH_MS);
     useEffect(() => {
         const lock = navigator.wakeLock?.request().catch(logged("Wall", null));
         return () => void lock?.then((held) => held?.release());

@@ -52,7 +52,7 @@ interface Props {
 /** The audiences of a site whose link is cut are from its copy. */
 function useRemoteOptions(): Option[] {
     const t = useTranslation();
-    const sites = useServerData(alertsApiOf, "remote choices", (api) => api.remoteChoices()).value?.sites ?? [];
+    const sites = useServerData(alertsApiOf, ["remote choices"], (api) => api.remoteChoices()).value?.sites ?? [];
     return sites
         .filter(({ problem }) => problem !== "not_allowed")
         .flatMap((site) => {

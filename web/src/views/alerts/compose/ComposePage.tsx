@@ -18,14 +18,14 @@ import { useEmptyPlan, Question, PlanFields } from "./PlanFields.tsx";
 import { SendPanel } from "./SendPanel.tsx";
 import { BLANK_ID, ON_DUTY_PREFIX, TemplateTile } from "./TemplateTile.tsx";
 import { PersonName } from "../../parts/controls.tsx";
-import { useInbox, alertsApiOf } from "../../data/useAlerts.ts";
-import { useServerData } from "../../data/useServerData.ts";
+import { useInbox } from "../../data/useAlerts.ts";
+import { useChoices, useTemplates } from "../../data/alertQueries.ts";
 import { finishedPlan, lostLanguages, type Draft } from "../../../client/alerts/translations.ts";
 
 export function ComposePage({ id }: { id?: string }) {
     const t = useTranslation();
     const roles = useInbox()?.roles;
-    const { value, error } = useServerData(alertsApiOf, "templates", (api) => api.templates());
+    const { value, error } = useTemplates();
     const templates = value?.templates.filter((template) => template.can_send);
     const template = templates?.find((one) => one.id === id);
     const rota = id?.startsWith(ON_DUTY_PREFIX) ? id.slice(ON_DUTY_PREFIX.length) : undefined;
@@ -99,7 +99,7 @@ function ComposeForm({ template, isCopied, rota, highest }: FormProps) {
     const t = useTranslation();
     const form = useRef<HTMLFormElement>(null);
     const empty = useEmptyPlan(rota ? [{ kind: "on_call", id: rota }] : []);
-    const choices = useServerData(alertsApiOf, "choices", (api) => api.choices()).value;
+    const choices = useChoices().value;
     const [edited, setEdited] = useState<Draft | null>(template ? null : empty);
     const [values, setValues] = useState<ReadonlyMap<string, string>>(new Map());
     useEffect(() => form.current?.querySelector<HTMLElement>("input[required]")?.focus(), []);

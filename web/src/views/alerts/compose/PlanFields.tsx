@@ -12,8 +12,8 @@ import { AudienceField } from "./AudienceField.tsx";
 import { CheckInChoice } from "./CheckInChoice.tsx";
 import { Select, Checkbox, DurationSelect } from "../../parts/controls.tsx";
 import { SEVERITY_LABELS, CHANNEL_LABELS } from "../../parts/alertLabels.ts";
-import { alertsApiOf, useInbox } from "../../data/useAlerts.ts";
-import { useServerData } from "../../data/useServerData.ts";
+import { useInbox } from "../../data/useAlerts.ts";
+import { useIncidentTemplates } from "../../data/alertQueries.ts";
 import { useTelephony } from "../../data/useTelephony.ts";
 import { ANSWER_CHARS_MAX, trackWording, type Draft } from "../../../client/alerts/translations.ts";
 import { SoundFields } from "./SoundFields.tsx";
@@ -149,7 +149,7 @@ function ConferenceChoice({ plan, onChange }: Props) {
 
 function IncidentChoice({ plan, onChange }: Props) {
     const t = useTranslation();
-    const { value } = useServerData(alertsApiOf, "incident templates", (api) => api.incidentTemplates());
+    const { value } = useIncidentTemplates();
 
     const names = new Map(value?.templates.map(({ id, template }) => [id, template.name]));
     if (plan.incident && !names.has(plan.incident)) names.set(plan.incident, plan.incident);

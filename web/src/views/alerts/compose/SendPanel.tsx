@@ -13,9 +13,9 @@ import { SitesLeftOut } from "../SiteGaps.tsx";
 import { HoldButton } from "./HoldButton.tsx";
 import { Reach } from "./Reach.tsx";
 import { FormDialog } from "../../parts/controls.tsx";
-import { useAlertAction, alertsApiOf } from "../../data/useAlerts.ts";
+import { useAlertAction } from "../../data/useAlerts.ts";
 import { useIsOutage } from "../useOutage.ts";
-import { useServerData } from "../../data/useServerData.ts";
+import { useAudiencePreview } from "../../data/alertQueries.ts";
 import { languageNames } from "../../parts/alertLabels.ts";
 
 type Request = Omit<Schemas["NewAlert"], "transaction_id">;
@@ -72,7 +72,7 @@ export function SendPanel({ plan, leftOut, request, validate }: Props) {
     const [drill, setDrill] = useState(false);
     const [confirming, setConfirming] = useState(false);
     const audience = firstAudience(plan, request.template);
-    const preview = useServerData(alertsApiOf, JSON.stringify(audience), (api) => api.preview(audience));
+    const preview = useAudiencePreview(audience);
     const count = preview.value?.recipients ?? 0;
     const critical = plan.severity === "critical" && !drill;
     const send = async (api: AlertsApi) =>

@@ -35,7 +35,7 @@ function useContent() {
     const { folder, updater } = useFolder();
     const { stored, live, ...state } = useStore(folder);
     const isOffline = useConnectionStatus().state === "offline";
-    useServerData(wholeClient, "folder", () => folder.load());
+    useServerData(wholeClient, ["folder"], () => folder.load());
 
     const needsUpdate = live !== null && live.version !== stored?.version;
     useEffect(() => {

@@ -5,6 +5,7 @@ import { Button } from "../../../design/Button.tsx";
 import { Name } from "../../../design/Name.tsx";
 import { formatSize } from "../../../model/files.ts";
 import { alertsApiOf } from "../../data/useAlerts.ts";
+import { useChoices } from "../../data/alertQueries.ts";
 import { useServerData } from "../../data/useServerData.ts";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { ConfirmButton } from "../../parts/controls.tsx";
@@ -21,9 +22,14 @@ export function PublishPage() {
     const t = useTranslation();
     const language = useLanguage();
     const { updater } = useFolder();
-    const { value, error } = useServerData(alertsApiOf, "items", (api) => api.folderItems());
-    const choices = useServerData(alertsApiOf, "choices", (api) => api.choices()).value;
-    const coverage = useServerData(alertsApiOf, "coverage", (api) => api.folderCoverage(), COVERAGE_REFRESH_MS).value;
+    const { value, error } = useServerData(alertsApiOf, ["folder items"], (api) => api.folderItems());
+    const choices = useChoices().value;
+    const coverage = useServerData(
+        alertsApiOf,
+        ["folder coverage"],
+        (api) => api.folderCoverage(),
+        COVERAGE_REFRESH_MS,
+    ).value;
     const [editing, setEditing] = useState<Partial<PublishedItem> | null>(null);
 
     const items = value?.items.toSorted((one, other) => one.item.title.localeCompare(other.item.title)) ?? [];

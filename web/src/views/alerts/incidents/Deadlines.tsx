@@ -28,7 +28,7 @@ const STAGES: Record<Schemas["ReportStage"], TranslationKey> = {
 export function Deadlines({ id, openedAt }: { id: string; openedAt: number }) {
     const t = useTranslation();
     const api = useEvidence();
-    const { value, error } = useServerData(alertsApiOf, `deadlines ${id}`, () => api.deadlines(id), REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, ["deadlines", id], () => api.deadlines(id), REFRESH_MS);
     const [assessing, setAssessing] = useState(false);
     if (!value) return <ErrorLine error={error} />;
     return (

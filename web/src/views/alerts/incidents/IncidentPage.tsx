@@ -46,7 +46,7 @@ function useIncident(id: string, from: number | null) {
     const isOffline = useConnectionStatus().state === "offline";
     const copy = useStore(incidents).find(({ details }) => details.incident.id === id);
     const load = (api: AlertsApi) => (from ? api.incident(id, from) : incidents.load(id));
-    const { value, error } = useServerData(alertsApiOf, `${id} ${from}`, load, REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, ["incident", id, from], load, REFRESH_MS);
 
     return {
         value: from ? (value ?? copy?.details) : (copy?.details ?? value),
@@ -252,7 +252,7 @@ function Checklist({ incident, checklist, roles, right }: Details) {
 function Report({ id }: { id: string }) {
     const t = useTranslation();
     const action = useAlertAction();
-    const key = useServerData(alertsApiOf, "key", (api) => api.reportKey()).value?.key;
+    const key = useServerData(alertsApiOf, ["report key"], (api) => api.reportKey()).value?.key;
     const download = (format: string, type: string) => async (api: AlertsApi) =>
         saveFile(`incident-${id}.${format}`, await api.incidentReport(id, format), type);
     return (

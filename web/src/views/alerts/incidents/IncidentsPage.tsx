@@ -13,6 +13,7 @@ import { Checkbox, ConfirmButton, FormDialog } from "../../parts/controls.tsx";
 import { useInbox, useOpenIncidents, alertsApiOf } from "../../data/useAlerts.ts";
 import { IncidentPage } from "./IncidentPage.tsx";
 import { TemplateDialog } from "./TemplateDialog.tsx";
+import { useIncidentTemplates } from "../../data/alertQueries.ts";
 import { useServerData } from "../../data/useServerData.ts";
 import { useStore } from "../../../design/useStore.ts";
 
@@ -36,7 +37,12 @@ function IncidentList({ closed }: { closed: boolean }) {
     const t = useTranslation();
     const language = useLanguage();
     const [from, setFrom] = useState<number | null>(null);
-    const { value, error } = useServerData(alertsApiOf, `${from}`, (api) => api.incidents(closed, from), REFRESH_MS);
+    const { value, error } = useServerData(
+        alertsApiOf,
+        ["incidents", closed, from],
+        (api) => api.incidents(closed, from),
+        REFRESH_MS,
+    );
     const stored = useStore(useOpenIncidents()).map(({ details }) => details.incident);
     const incidents = value?.incidents ?? (closed || from ? [] : stored);
     return (
@@ -62,7 +68,7 @@ function IncidentList({ closed }: { closed: boolean }) {
 function Templates() {
     const t = useTranslation();
     const planner = useInbox()?.roles.planner;
-    const { value, error } = useServerData(alertsApiOf, "templates", (api) => api.incidentTemplates());
+    const { value, error } = useIncidentTemplates();
     const [editing, setEditing] = useState<Partial<Listed> | null>(null);
     const [opening, setOpening] = useState<Listed | null>(null);
     if (!planner && !value?.templates.length) return null;

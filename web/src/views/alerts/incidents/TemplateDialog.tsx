@@ -10,8 +10,7 @@ import { DurationSelect, FormDialog, Select } from "../../parts/controls.tsx";
 import { SEVERITY_LABELS } from "../../parts/alertLabels.ts";
 import { TextArea } from "../../parts/TextArea.tsx";
 import { UPDATE_INTERVALS } from "./useChange.ts";
-import { useServerData } from "../../data/useServerData.ts";
-import { alertsApiOf } from "../../data/useAlerts.ts";
+import { useRotas } from "../../data/alertQueries.ts";
 
 type Template = Schemas["IncidentTemplate"];
 type Role = Schemas["RoleTemplate"] & { tasks: string };
@@ -89,7 +88,7 @@ export function TemplateDialog({ id, initial, onClose }: { id?: string; initial?
 
 function RoleFields({ roles, onChange }: { roles: Role[]; onChange: (roles: Role[]) => void }) {
     const t = useTranslation();
-    const rotas = useServerData(alertsApiOf, "rotas", (api) => api.rotas()).value?.rotas ?? [];
+    const rotas = useRotas().value?.rotas ?? [];
     const set = (at: number, part: Partial<Role>) => onChange(roles.with(at, { ...roles[at]!, ...part }));
     return [...roles.entries()].map(([at, role]) => (
         <div key={at} className="card al-box" role="group" aria-label={role.name || t("incidents.role")}>

@@ -11,7 +11,7 @@ const REFRESH_MS = 5_000;
 
 export default function IntegrationsPage() {
     const t = useTranslation();
-    const mail = useServerData(alertsApiOf, "mail", (api) => api.mailIntake(), REFRESH_MS).value;
+    const mail = useServerData(alertsApiOf, ["mail intake"], (api) => api.mailIntake(), REFRESH_MS).value;
     return (
         <Page title={t("alerts.integrations")}>
             <Sources listen={mail?.settings?.listen} />

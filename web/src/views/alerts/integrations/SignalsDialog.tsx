@@ -18,7 +18,7 @@ interface Props {
 export function SignalsDialog({ title, load, onClose }: Props) {
     const t = useTranslation();
     const language = useLanguage();
-    const { value, error } = useServerData(alertsApiOf, "signals", load, REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, ["signals", title], load, REFRESH_MS);
     return (
         <Dialog title={title} closeLabel={t("shell.close")} onClose={onClose}>
             <ErrorLine error={error} />

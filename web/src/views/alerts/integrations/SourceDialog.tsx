@@ -9,8 +9,8 @@ import { AudienceField } from "../compose/AudienceField.tsx";
 import { useEmptyPlan } from "../compose/PlanFields.tsx";
 import { useTranslation } from "../../useTranslation.ts";
 import { Checkbox, DurationSelect, FormDialog, Select } from "../../parts/controls.tsx";
-import { useInbox, alertsApiOf } from "../../data/useAlerts.ts";
-import { useServerData } from "../../data/useServerData.ts";
+import { useInbox } from "../../data/useAlerts.ts";
+import { useChoices, useTemplates } from "../../data/alertQueries.ts";
 
 type Source = Schemas["Source"];
 type Format = Source["format"];
@@ -135,8 +135,8 @@ function TemplateField({
     onAudience: (audience: Target[]) => void;
 }) {
     const t = useTranslation();
-    const choices = useServerData(alertsApiOf, "choices", (api) => api.choices()).value;
-    const templates = useServerData(alertsApiOf, "templates", (api) => api.templates()).value?.templates ?? [];
+    const choices = useChoices().value;
+    const templates = useTemplates().value?.templates ?? [];
     const options = templates.filter((one) => one.can_send).map((one) => [one.id, listedTitle(one.plan)] as const);
     const plan = templates.find((one) => one.id === id)?.plan;
     const shown = id ? plan?.steps[0]?.audience : audience;

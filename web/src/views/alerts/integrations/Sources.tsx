@@ -42,7 +42,7 @@ function LastRequest({ reading: { at, outcome, signal } }: { reading: Schemas["R
 export function Sources({ listen }: { listen?: string }) {
     const t = useTranslation();
     const roles = useInbox()?.roles;
-    const { value, error } = useServerData(alertsApiOf, "sources", (api) => api.sources(), REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, ["sources"], (api) => api.sources(), REFRESH_MS);
     const [editing, setEditing] = useState<Partial<Status> | null>(null);
     const [issued, setIssued] = useState<IssuedToken | null>(null);
     return (

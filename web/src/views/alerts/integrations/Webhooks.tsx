@@ -30,7 +30,7 @@ const NEW: Schemas["Webhook"] = { name: "", url: "", events: ["alert.raised", "a
 
 export function Webhooks() {
     const t = useTranslation();
-    const { value, error } = useServerData(alertsApiOf, "webhooks", (api) => api.webhooks(), REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, ["webhooks"], (api) => api.webhooks(), REFRESH_MS);
     const [editing, setEditing] = useState<Partial<Status> | null>(null);
     const [secret, setSecret] = useState<string | null>();
     return (

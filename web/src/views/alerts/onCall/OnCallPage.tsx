@@ -14,7 +14,7 @@ import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { Page } from "../../parts/Page.tsx";
 import { SecretField } from "../../parts/SecretField.tsx";
 import { BLANK_ID } from "../compose/TemplateTile.tsx";
-import { useAlertAction, useInbox, alertsApiOf } from "../../data/useAlerts.ts";
+import { useAlertAction, useInbox } from "../../data/useAlerts.ts";
 import { useCopiedSites } from "../../data/useCopiedSites.ts";
 import { OtherSites } from "./OtherSites.tsx";
 import { RosterImport } from "./RosterImport.tsx";
@@ -22,7 +22,7 @@ import { RosterNotes } from "./RosterNotes.tsx";
 import { RotaEditor } from "./RotaEditor.tsx";
 import { RotaPage } from "./RotaPage.tsx";
 import { WriteButton } from "./WriteButton.tsx";
-import { useServerData } from "../../data/useServerData.ts";
+import { useRotas } from "../../data/alertQueries.ts";
 import "./onCall.css";
 
 const REFRESH_MS = 15_000;
@@ -35,7 +35,7 @@ export default function OnCallPage({ id }: { id?: string }) {
 function Overview() {
     const t = useTranslation();
     const isPlanner = useInbox()?.roles.planner;
-    const { value, error } = useServerData(alertsApiOf, "rotas", (api) => api.rotas(), REFRESH_MS);
+    const { value, error } = useRotas(REFRESH_MS);
     const others = useCopiedSites().filter((site) => site.rotas.length > 0);
     const [isImporting, setImporting] = useState(false);
     if (isImporting)

@@ -66,7 +66,7 @@ function usePreview(id: string | undefined, key: string, request: RosterRequest)
         const timer = setTimeout(() => setSettled(key), TYPING_MS);
         return () => clearTimeout(timer);
     }, [key]);
-    const { value, error } = useServerData(alertsApiOf, settled, (api) =>
+    const { value, error } = useServerData(alertsApiOf, ["roster preview", id, settled], (api) =>
         api
             .previewRoster(id ?? draftId, { ...request, with_sheets: true })
             .catch((thrown) => (thrown instanceof Rejection ? thrown : Promise.reject(thrown))),

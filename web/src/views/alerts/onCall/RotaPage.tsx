@@ -29,8 +29,8 @@ export function RotaPage({ id }: { id: string }) {
     const me = useClient().session.userId;
     const [from, setFrom] = useState("");
     const [open, setOpen] = useState<"roster" | "editor" | "swap" | "note" | "stepIn" | Period>();
-    const { value, error } = useServerData(alertsApiOf, from, (api) => api.rota(id, from), REFRESH_MS);
-    const future = useServerData(alertsApiOf, String(open === "swap"), async (api) =>
+    const { value, error } = useServerData(alertsApiOf, ["rota", id, from], (api) => api.rota(id, from), REFRESH_MS);
+    const future = useServerData(alertsApiOf, ["shifts to swap", id, open === "swap"], async (api) =>
         open === "swap" ? api.rota(id, "", SWAP_DAYS) : null,
     );
     const schedule = useLatest(value);

@@ -8,6 +8,7 @@ import { Field } from "../../../design/Field.tsx";
 import { ErrorLine, ErrorText } from "../../ErrorLine.tsx";
 import { Link } from "../../Link.tsx";
 import { alertsApiOf, useAlertAction, useInbox } from "../../data/useAlerts.ts";
+import { useDuties } from "../../data/alertQueries.ts";
 import { useServerData } from "../../data/useServerData.ts";
 import { Page } from "../../parts/Page.tsx";
 import { FormDialog } from "../../parts/controls.tsx";
@@ -28,8 +29,8 @@ const STATUSES = {
 
 export default function ProblemsPage() {
     const t = useTranslation();
-    const list = useServerData(alertsApiOf, "problems", (api) => api.problems(), REFRESH_MS);
-    const own = useServerData(alertsApiOf, "duties", (api) => api.duties(), REFRESH_MS);
+    const list = useServerData(alertsApiOf, ["problems"], (api) => api.problems(), REFRESH_MS);
+    const own = useDuties(REFRESH_MS);
     const duties = own.value?.duties.filter(hasOpenMatters);
     const omitted = list.value?.omitted ?? 0;
 

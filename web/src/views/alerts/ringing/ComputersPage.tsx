@@ -48,7 +48,7 @@ function Pairing({ request }: { request: string }) {
 function Computers() {
     const t = useTranslation();
     const language = useLanguage();
-    const { value, error } = useServerData(alertsApiOf, "desktops", (api) => api.desktops(), STATUS_REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, ["desktops"], (api) => api.desktops(), STATUS_REFRESH_MS);
     return (
         <div className="card al-box al-narrow">
             <p>{t("ringing.computersHint")}</p>

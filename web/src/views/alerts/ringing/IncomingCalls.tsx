@@ -4,8 +4,7 @@ import { toAlarmDraft, type AlarmDraft } from "../../../client/alerts/alarmNumbe
 import type { Template } from "../../../client/alerts/api.ts";
 import { Button } from "../../../design/Button.tsx";
 import { Field } from "../../../design/Field.tsx";
-import { alertsApiOf } from "../../data/useAlerts.ts";
-import { useServerData } from "../../data/useServerData.ts";
+import { useTemplates } from "../../data/alertQueries.ts";
 import { Checkbox, Select } from "../../parts/controls.tsx";
 import { useTranslation } from "../../useTranslation.ts";
 
@@ -18,7 +17,7 @@ export interface Incoming {
 
 export function IncomingCalls({ value, onChange }: { value: Incoming; onChange: (value: Incoming) => void }) {
     const t = useTranslation();
-    const templates = useServerData(alertsApiOf, "templates", (api) => api.templates()).value?.templates ?? [];
+    const templates = useTemplates().value?.templates ?? [];
     const { alarms } = value;
     const set = (changed: AlarmDraft[]): void => onChange({ ...value, alarms: changed });
 

@@ -24,7 +24,7 @@ const TRANSPORTS = [
 
 export default function PhoneSystemPage() {
     const t = useTranslation();
-    const { value, error } = useServerData(alertsApiOf, "phone system", (api) => api.phoneSystem(), 10_000);
+    const { value, error } = useServerData(alertsApiOf, ["phone system"], (api) => api.phoneSystem(), 10_000);
     return <Page title={t("alerts.phoneSystem")}>{value ? <Form state={value} /> : <ErrorLine error={error} />}</Page>;
 }
 

@@ -13,6 +13,7 @@ import { Checkbox, ConfirmButton, FormDialog, Select } from "../../parts/control
 import { SecretField } from "../../parts/SecretField.tsx";
 import { useInbox, alertsApiOf } from "../../data/useAlerts.ts";
 import { STATUS_REFRESH_MS, Status } from "./Status.tsx";
+import { useChoices, useTemplates } from "../../data/alertQueries.ts";
 import { useServerData } from "../../data/useServerData.ts";
 import { CAUSE_LABELS } from "../../parts/alertLabels.ts";
 
@@ -32,7 +33,7 @@ function newDraft(): Draft {
 export default function PlacesPage() {
     const t = useTranslation();
     const canEdit = useInbox()?.can_assign_roles;
-    const { value, error } = useServerData(alertsApiOf, "places", (api) => api.places(), STATUS_REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, ["places"], (api) => api.places(), STATUS_REFRESH_MS);
     const [draft, setDraft] = useState<Draft | null>(null);
     const [key, setKey] = useState<string | null>(null);
     const link = async (api: AlertsApi, id: string): Promise<void> => setKey((await api.linkPlace(id)).key);
@@ -104,8 +105,8 @@ function PlaceDialog({
     const isNew = !draft.place.name;
     const [choice, setHasComputer] = useState<boolean>();
     const hasComputer = choice ?? !place.number;
-    const templates = useServerData(alertsApiOf, "templates", (api) => api.templates()).value?.templates ?? [];
-    const choices = useServerData(alertsApiOf, "choices", (api) => api.choices()).value;
+    const templates = useTemplates().value?.templates ?? [];
+    const choices = useChoices().value;
     const usable = templates.filter(({ id, can_send }) => can_send || id === draft.place.help_template);
     const save = async (api: AlertsApi): Promise<void> => {
         await api.savePlace(draft.id, place);

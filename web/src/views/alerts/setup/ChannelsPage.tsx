@@ -9,14 +9,15 @@ import { Page } from "../../parts/Page.tsx";
 import { Reach } from "../compose/Reach.tsx";
 import { CHANNEL_LABELS } from "../../parts/alertLabels.ts";
 import { useInbox, useAlertAction, alertsApiOf } from "../../data/useAlerts.ts";
+import { useChannels } from "../../data/alertQueries.ts";
 import { useServerData } from "../../data/useServerData.ts";
 
 const REFRESH_MS = 5_000;
 
 export function ChannelsPage() {
     const t = useTranslation();
-    const { value, error } = useServerData(alertsApiOf, "channels", (api) => api.channels(), REFRESH_MS);
-    const preview = useServerData(alertsApiOf, "everybody", (api) =>
+    const { value, error } = useChannels(REFRESH_MS);
+    const preview = useServerData(alertsApiOf, ["audience of everybody"], (api) =>
         api.preview({ audience: [{ kind: "everybody" }] }),
     );
     return (

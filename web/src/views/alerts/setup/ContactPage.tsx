@@ -33,7 +33,7 @@ function SoundTest() {
 
 export function ContactPage() {
     const t = useTranslation();
-    const { value, error } = useServerData(alertsApiOf, "contact", (api) => api.contact());
+    const { value, error } = useServerData(alertsApiOf, ["contact"], (api) => api.contact());
     return (
         <Page title={t("alerts.contact")}>
             {value ? <ContactForm addresses={value} /> : <ErrorLine error={error} />}

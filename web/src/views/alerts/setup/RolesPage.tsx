@@ -14,6 +14,7 @@ import { Page } from "../../parts/Page.tsx";
 import { Select, Checkbox, FormDialog, PersonButton, PersonName } from "../../parts/controls.tsx";
 import { SEVERITY_LABELS } from "../../parts/alertLabels.ts";
 import { useInboxStore, useInbox, useAlertAction, alertsApiOf } from "../../data/useAlerts.ts";
+import { useTemplates } from "../../data/alertQueries.ts";
 import { useServerData } from "../../data/useServerData.ts";
 
 type Holder = Schemas["RoleHolder"];
@@ -30,7 +31,7 @@ export function RolesPage() {
     const t = useTranslation();
     const me = useStore(useClient().me);
     const canAssign = useInbox()?.can_assign_roles;
-    const { value, error } = useServerData(alertsApiOf, "roles", (api) => api.allRoleHolders());
+    const { value, error } = useServerData(alertsApiOf, ["alert roles"], (api) => api.allRoleHolders());
     const [editing, setEditing] = useState<Holder | null>(null);
     const holderOf = (person: Schemas["Person"]): Holder =>
         value?.find((holder) => holder.person.user_id === person.user_id) ?? {
@@ -132,7 +133,7 @@ function RolesDialog({ holder, onClose }: { holder: Holder; onClose: () => void 
     const initial = holder.proposal?.roles ?? holder.roles;
     const [roles, setRoles] = useState(initial);
     const [restricted, setRestricted] = useState(initial.templates.length > 0);
-    const templates = useServerData(alertsApiOf, "templates", (api) => api.templates()).value?.templates ?? [];
+    const templates = useTemplates().value?.templates ?? [];
     const titles = new Map([
         ...initial.templates.map((id) => [id, id] as const),
         ...templates.map(({ id, plan }) => [id, listedTitle(plan)] as const),

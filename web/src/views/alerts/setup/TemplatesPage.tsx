@@ -13,6 +13,7 @@ import { Reach } from "../compose/Reach.tsx";
 import { BLANK_ID, TemplateTile } from "../compose/TemplateTile.tsx";
 import { FormDialog } from "../../parts/controls.tsx";
 import { useInbox, useAlertAction, alertsApiOf } from "../../data/useAlerts.ts";
+import { useAudiencePreview, useChoices, useTemplates } from "../../data/alertQueries.ts";
 import { useServerData } from "../../data/useServerData.ts";
 import { finishedPlan, lostLanguages, type Draft } from "../../../client/alerts/translations.ts";
 import { languageNames } from "../../parts/alertLabels.ts";
@@ -48,7 +49,7 @@ export function TemplatesPage({ id }: { id?: string }) {
     const t = useTranslation();
     const empty = useEmptyPlan();
     const examples = useExamples(empty);
-    const { value, error, load } = useServerData(alertsApiOf, "templates", (api) => api.templates());
+    const { value, error, load } = useTemplates();
     const stored = value?.templates.find((template) => template.id === id);
     const initial = (stored ?? examples.find((example) => example.id === id))?.plan ?? empty;
     const tile = (of: { id: string; plan: Plan }) => (
@@ -96,7 +97,7 @@ function AddStandard({ onDone }: { onDone: () => Promise<void> }) {
 
 /** Those of one template as it is stored, or of all. */
 function Gaps({ id }: { id?: string }) {
-    const { value } = useServerData(alertsApiOf, "readiness", (api) => api.readiness());
+    const { value } = useServerData(alertsApiOf, ["readiness"], (api) => api.readiness());
     const runs = value?.template_runs?.filter((run) => hasGap(run) && (!id || run.id === id));
     return (
         !!runs?.length && (
@@ -116,9 +117,9 @@ function TemplateEditor({ id, initial }: { id?: string; initial: Plan }) {
     const [plan, setPlan] = useState<Draft>(initial);
     const unfinished = languageNames(lostLanguages(plan, finishedPlan(plan)), language);
     const [deleting, setDeleting] = useState(false);
-    const choices = useServerData(alertsApiOf, "choices", (api) => api.choices()).value;
+    const choices = useChoices().value;
     const audience = firstAudience(plan, id);
-    const preview = useServerData(alertsApiOf, JSON.stringify(audience), (api) => api.preview(audience));
+    const preview = useAudiencePreview(audience);
     const save = async (api: AlertsApi): Promise<void> => {
         const target = id ?? unusedId(plan.title, (await api.templates()).templates, "template");
         await api.saveTemplate(target, finishedPlan(plan));

@@ -11,6 +11,7 @@ import { Checkbox, ConfirmButton, DurationSelect, FormDialog, Select } from "../
 import { TextArea } from "../../parts/TextArea.tsx";
 import { useInbox, alertsApiOf } from "../../data/useAlerts.ts";
 import { CAP_SEVERITY_LABELS } from "./labels.ts";
+import { useTemplates } from "../../data/alertQueries.ts";
 import { useServerData } from "../../data/useServerData.ts";
 
 type Source = Schemas["CapSource"];
@@ -22,7 +23,7 @@ const SEVERITIES = Object.keys(CAP_SEVERITY_LABELS) as Schemas["CapSeverity"][];
 export function CapSources() {
     const t = useTranslation();
     const roles = useInbox()?.roles;
-    const { value, error } = useServerData(alertsApiOf, "sources", (api) => api.capSources(), REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, ["warning sources"], (api) => api.capSources(), REFRESH_MS);
     const [editing, setEditing] = useState<{ id?: string; initial: Source } | null>(null);
     const [address, setAddress] = useState("");
     return (
@@ -86,9 +87,7 @@ function SourceDialog({ id, initial, onAddress, onClose }: Props) {
     const t = useTranslation();
     const [source, setSource] = useState(initial);
     const [renew, setRenew] = useState(!id);
-    const templates = useServerData(alertsApiOf, "templates", (api) => api.templates()).value?.templates.filter(
-        (one) => one.can_send,
-    );
+    const templates = useTemplates().value?.templates.filter((one) => one.can_send);
     const template = source.template || (templates?.[0]?.id ?? "");
     const set = (part: Partial<Source>) => setSource({ ...source, ...part });
     const save = async (api: AlertsApi): Promise<void> => {

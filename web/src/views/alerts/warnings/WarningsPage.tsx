@@ -14,6 +14,7 @@ import { ConfirmButton } from "../../parts/controls.tsx";
 import { useInbox, alertsApiOf } from "../../data/useAlerts.ts";
 import { CapSources } from "./CapSources.tsx";
 import { CAP_SEVERITY_LABELS, STATE_LABELS } from "./labels.ts";
+import { useChoices } from "../../data/alertQueries.ts";
 import { useServerData } from "../../data/useServerData.ts";
 
 const REFRESH_MS = 3_000;
@@ -27,7 +28,7 @@ export default function WarningsPage() {
 function Warnings() {
     const t = useTranslation();
     const [from, setFrom] = useState<number | null>(null);
-    const { value, error } = useServerData(alertsApiOf, `${from}`, (api) => api.warnings(from), REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, ["warnings", from], (api) => api.warnings(from), REFRESH_MS);
     const cards = (warnings?: Schemas["Warning"][]) =>
         warnings?.length === 0 ? (
             <p className="muted">{t("incidents.none")}</p>
@@ -108,8 +109,8 @@ function WarningCard({ warning }: { warning: Schemas["Warning"] }) {
 /** The alert that a warning becomes. The template of its source decides how serious it is, and whom it reaches. */
 function Preview({ warning }: { warning: Schemas["Warning"] }) {
     const t = useTranslation();
-    const choices = useServerData(alertsApiOf, "choices", (api) => api.choices()).value;
-    const { value: plan } = useServerData(alertsApiOf, warning.source, async (api) => {
+    const choices = useChoices().value;
+    const { value: plan } = useServerData(alertsApiOf, ["plan of a warning", warning.source], async (api) => {
         const template = (await api.capSources()).sources.find(({ id }) => id === warning.source)?.source.template;
         return (await api.templates()).templates.find(({ id }) => id === template)?.plan;
     });

@@ -23,7 +23,7 @@ export function AccessReviewPage({ canDecide }: { canDecide: boolean }) {
     const language = useLanguage();
     const api = useEvidence();
     const me = useClient().session.userId;
-    const { value, error } = useServerData(alertsApiOf, "access review", api.accessReview);
+    const { value, error } = useServerData(alertsApiOf, ["access review"], api.accessReview);
     const [removals, setRemovals] = useState<Record<string, boolean>>({});
     const [asking, setAsking] = useState(false);
     const roles = value?.roles ?? [];

@@ -23,7 +23,7 @@ export default function AuditorPages({ section }: { section: "audit" | "settings
 function SettingsList() {
     const t = useTranslation();
     const admin = useAdminApi();
-    const { value, error } = useServerData(alertsApiOf, "server settings", () => admin.call("get", "/settings"));
+    const { value, error } = useServerData(alertsApiOf, ["server settings"], () => admin.call("get", "/settings"));
     return (
         <Page back="records" title={t("evidence.settings")}>
             <p className="muted al-narrow">{t("evidence.settingsHint")}</p>

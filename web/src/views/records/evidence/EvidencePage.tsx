@@ -45,7 +45,7 @@ export function EvidencePage({ canDeclare }: { canDeclare: boolean }) {
     const [quarter, setQuarter] = useState(quarters[0]!);
     const [framework, setFramework] = useState<Schemas["Framework"] | null>(null);
     const [command, setCommand] = useState<string | null>(null);
-    const { value, error } = useServerData(alertsApiOf, `evidence ${quarter} ${framework}`, () =>
+    const { value, error } = useServerData(alertsApiOf, ["evidence", quarter, framework], () =>
         api.report(quarter, framework),
     );
     const download = (format: Schemas["Format"]) => async (): Promise<void> => {

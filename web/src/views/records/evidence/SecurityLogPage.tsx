@@ -24,7 +24,7 @@ export function SecurityLogPage() {
     });
     const { value, error } = useServerData(
         alertsApiOf,
-        `security ${user} ${before}`,
+        ["security log", user, before],
         () => api.securityLog(user, before),
         REFRESH_MS,
     );

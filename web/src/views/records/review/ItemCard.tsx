@@ -97,7 +97,7 @@ function ReasonTags({ reasons }: { reasons: Reasons }) {
 }
 
 function Context({ queue, item }: Props) {
-    const { value, error } = useServerData(alertsApiOf, `review context ${item.item_id}`, () =>
+    const { value, error } = useServerData(alertsApiOf, ["review context", item.item_id], () =>
         queue.context(item.item_id),
     );
     const messages = value ?? (item.opened ? [item.opened] : []);

@@ -25,7 +25,7 @@ export default function ReviewPage() {
     const [{ tab, from }, show] = useState<{ tab: Tab; from?: number }>({ tab: "open" });
     const [showsKey, setShowsKey] = useState(false);
     const load = () => queue.list(tab === "open" ? null : tab, from);
-    const { value, error } = useServerData(alertsApiOf, `review ${tab} ${from}`, load, REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, ["review", tab, from], load, REFRESH_MS);
     const latest = useLatest(value);
     const tabs: { value: Tab; label: string }[] = [
         { value: "open", label: t("review.open") },

@@ -16,7 +16,12 @@ const REFRESH_MS = 5_000;
 
 export function InboxDialog({ source, name, onClose }: { source: string; name: string; onClose: () => void }) {
     const t = useTranslation();
-    const { value: inbox, error } = useServerData(alertsApiOf, source, (api) => api.sourceInbox(source), REFRESH_MS);
+    const { value: inbox, error } = useServerData(
+        alertsApiOf,
+        ["source inbox", source],
+        (api) => api.sourceInbox(source),
+        REFRESH_MS,
+    );
     const [example, setExample] = useState<Schemas["SourceInboxEntry"] | null>(null);
     const entries = inbox && [...inbox.messages, ...inbox.refused].sort((one, other) => other.at - one.at);
 

@@ -67,7 +67,7 @@ function usePreview(source: string, draft: Draft | null) {
         return () => clearTimeout(timer);
     }, [draft]);
 
-    const { value, error } = useServerData(alertsApiOf, JSON.stringify(settled), async (api) => {
+    const { value, error } = useServerData(alertsApiOf, ["rule preview", source, settled], async (api) => {
         try {
             return settled && (await api.previewRule(source, settled.id, settled.rule));
         } catch (failure) {

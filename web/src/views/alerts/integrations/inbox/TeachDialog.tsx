@@ -31,7 +31,11 @@ export function TeachDialog({ source, entry, messages, onClose }: Props) {
 
     const example = meaning && { message: entry.id, meaning, problem: meaning === "ends" ? problem : null };
     const key = JSON.stringify(example);
-    const proposal = useServerData(alertsApiOf, key, async (api) => example && api.proposeRule(source, example));
+    const proposal = useServerData(
+        alertsApiOf,
+        ["proposed rule", source, key],
+        async (api) => example && api.proposeRule(source, example),
+    );
 
     return (
         <RuleDialog
