@@ -10,6 +10,7 @@ import { computer, ENCRYPTION, once, openRoom } from "./shifts.mjs";
 
 const KEY_INTERVAL_MS = 250;
 const QUIET_MS = 5_000;
+const TYPING_MS = 20_000;
 const CROWD_MS = 30_000;
 const SEND_LIMIT_MS = 900_000;
 /** One in N members does this. */
@@ -90,6 +91,7 @@ async function measureAuthor(world, author, room, crowd) {
     const countKeys = () => Promise.all(sample.map((member) => member.keysReceived()));
     const expected = (await countKeys()).map((count) => count + 1);
 
+    await row("typing it", () => sleep(TYPING_MS));
     await row("first message", () => send(page));
     const eventId = await row("second message", () => send(page));
     assert.deepEqual(await countKeys(), expected, "each member gets one key for both messages");

@@ -18,6 +18,7 @@ import { stopSyncOnKeyStoreFailure } from "../src/client/sdk/keyPersistence.ts";
 import { watchOwnDevices } from "../src/client/sdk/ownDevices.ts";
 import { uploadPendingIdentity } from "../src/client/sdk/pendingIdentityUpload.ts";
 import { processSyncInChunks } from "../src/client/sdk/syncChunks.ts";
+import { StoredValue } from "../src/client/storedValue.ts";
 import { KeySharing } from "../src/client/sdk/keySharing.ts";
 import { shareKeysInParts } from "../src/client/sdk/keyInParts.ts";
 
@@ -217,7 +218,7 @@ test("the store's worker has a limit of messages for each room", () => {
 /** A large encrypted room, whose members have arrived by sync. */
 async function largeRoom() {
     const { client, crypto, receive } = await start();
-    const sharing = new KeySharing(client);
+    const sharing = new KeySharing(client, new StoredValue(null, "key times"));
     sharing.start();
 
     const events = Array.from({ length: 250 }, (_, n) => ({
@@ -267,7 +268,7 @@ test("a key is shared in growing parts once, and the last one has everybody", as
     await encrypt();
     await encrypt();
 
-    expect(share.mock.calls.map(([, users]) => users.length)).toEqual([50, 100, 150, 200, 250, 250]);
+    expect(share.mock.calls.map(([, users]) => users.length)).toEqual([50, 100, 150, 200, 250]);
 });
 
 test("a telephone gets neither the key of a message nor the history, and the archive gets both", async () => {
@@ -281,7 +282,7 @@ test("a telephone gets neither the key of a message nor the history, and the arc
         return share(room, users, settings);
     };
     const shareHistory = vi.spyOn(crypto, "shareRoomHistoryWithUser").mockResolvedValue();
-    new KeySharing(client).start();
+    new KeySharing(client, new StoredValue(null, "key times")).start();
 
     const events = [phone, ...readers].map((id) => ({
         type: "m.room.member",

@@ -17,10 +17,11 @@ async function hold(page, pattern) {
     return release;
 }
 
-async function largeRoom(world) {
+async function largeRoom(world, rotation = {}) {
     const { server } = world;
     const { anna, beat } = await ward(server);
-    const options = { name: "Everybody", preset: "public_chat", initial_state: [ENCRYPTION] };
+    const encryption = { ...ENCRYPTION, content: { ...ENCRYPTION.content, ...rotation } };
+    const options = { name: "Everybody", preset: "public_chat", initial_state: [encryption] };
     const { room_id: room } = await once(server, anna, (ask) => ask("POST", "/createRoom", options));
     await once(server, beat, (ask) => ask("POST", `/join/${room}`, {}));
     const crowd = await gather(server, room, CROWD);
@@ -87,7 +88,7 @@ export const tests = {
     },
 
     "a crowd gets the key of a message, and costs its readers nothing for each member": async (world) => {
-        const { room, crowd, reader, author, asked } = await largeRoom(world);
+        const { room, crowd, reader, author, asked } = await largeRoom(world, { rotation_period_msgs: 3 });
 
         const sendKeys = await hold(author, /\/sendToDevice\//);
         await author.fill(".cmp textarea", "Please ask @member7");
@@ -117,6 +118,13 @@ export const tests = {
         await reader.waitForSelector(`.react:has-text("${CROWD}")`);
         await author.waitForSelector(`.mark[title*="${CROWD + 1}"]`, { state: "attached" });
         await look(reader, "crowd-reader");
+
+        await write(author, "That is all");
+        assert.equal(await crowd[1].keysReceived(), 1);
+        await author.fill(".cmp textarea", "One more thing");
+        await until("a new key leaves while the author types", async () => (await crowd[1].keysReceived()) === 2);
+        await author.keyboard.press("Enter");
+        await reads(reader, "One more thing");
 
         const forEachMember = (line) => line.includes(`${room}/members`) || /\/keys\/query .*@member100:/.test(line);
         assert.deepEqual(asked.filter(forEachMember), []);

@@ -33,6 +33,8 @@ import { deleteSession, openVault, type Session } from "./session/session.ts";
 import { fetchSignInOptions } from "./session/signInOptions.ts";
 import { TokenRefresher } from "./session/tokenRefresher.ts";
 import { prioritiseRoom, processSyncInChunks } from "./sdk/syncChunks.ts";
+import { personalStorageOf } from "./deviceStorage.ts";
+import { StoredValue } from "./storedValue.ts";
 import { Sites } from "./sites.ts";
 import { SpacesStore } from "./rooms/spaces.ts";
 import { Timeline } from "./timeline/timeline.ts";
@@ -182,7 +184,7 @@ export class AlphornClient {
             (roomId) => this.rooms.find(roomId)?.kind === "person",
         );
         this.notificationSettings = new NotificationSettings(this.sdk);
-        this.keySharing = new KeySharing(this.sdk);
+        this.keySharing = new KeySharing(this.sdk, new StoredValue(personalStorageOf(session), "key times"));
         this.trust = new Trust(this.sdk, () => this.keyring.known);
         this.devices = new Devices(this.sdk, this.reauthentication);
         this.account = new Account(this.sdk, this.reauthentication, (seen) =>
@@ -244,6 +246,14 @@ export class AlphornClient {
     /** Processes this room next, because the user has opened it. */
     prioritiseRoom(roomId: string): void {
         prioritiseRoom(this.sdk, roomId);
+    }
+
+    /** A key that leaves before the sign-in has unlocked this device would lack its signature. */
+    async prepareToSend(roomId: string): Promise<void> {
+        if (!this.storesReady.getSnapshot()) return;
+
+        await this.keyring.unlockingTried().catch(logged("client"));
+        if (!this.stopped.aborted) this.keySharing.prepareAhead(roomId);
     }
 
     async #start(): Promise<void> {

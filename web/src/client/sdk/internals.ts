@@ -11,6 +11,9 @@ export type AuthCallback = (send: (auth: null) => Promise<unknown>) => Promise<v
 
 export interface RoomEncryptor {
     keyClaimManager: CryptoInternals["keyClaimManager"];
+    /** The content of `m.room.encryption`. */
+    encryptionSettings: Record<string, unknown>;
+    prepareForEncryption(...options: unknown[]): Promise<void>;
     /** Called when a member has left. */
     forceDiscardSession(): Promise<void>;
     onRoomMembership(member: RoomMember): void;

@@ -6,12 +6,15 @@ import type { MatrixClient, Room } from "matrix-js-sdk";
 import { CryptoEvent } from "matrix-js-sdk/lib/crypto-api/index.js";
 import { logger } from "matrix-js-sdk/lib/logger.js";
 import { serverOf } from "../../model/sites.ts";
+import { logged } from "../../model/failureLog.ts";
 import { Store } from "../../model/store.ts";
 import { Failure, isRefusal } from "../failures.ts";
+import type { StoredValue } from "../storedValue.ts";
 import { recipientsToTrack, trackOnDemand, trackUsers } from "./deviceTracking.ts";
 import { cryptoOf, toUserIds, type RoomEncryptor } from "./internals.ts";
 import { isLargeRoom } from "./largeRooms.ts";
 import { shareKeysInParts } from "./keyInParts.ts";
+import { KeyReuse } from "./keyReuse.ts";
 import { withholdFromTelephones } from "./telephoneKeys.ts";
 
 /** Values of `RequestType`, whose module is not part of the first load. */
@@ -34,17 +37,23 @@ export class KeySharing extends Store<Readonly<Record<string, number | undefined
     /** When sessions with all devices of a user were last ensured. */
     readonly #preparedAt = new Map<string, number>();
     readonly #withoutKey = new WeakSet<Room>();
+    readonly #reuse: KeyReuse;
     #unansweredQueries = 0;
     #claimedUsers = 0;
     #shareInParts!: ReturnType<typeof shareKeysInParts>;
 
-    constructor(private readonly client: MatrixClient) {
+    constructor(
+        private readonly client: MatrixClient,
+        keyTimes: StoredValue<Record<string, number>>,
+    ) {
         super({});
+        this.#reuse = new KeyReuse(keyTimes, () => cryptoOf(client).olmMachine.deviceCreationTimeMs);
     }
 
     /** Call this before the first sync. */
     start(): void {
         this.#countRequests();
+        this.#countMessages();
         this.client.on(CryptoEvent.DevicesUpdated, (userIds) => this.#forget(userIds));
 
         const crypto = cryptoOf(this.client);
@@ -60,35 +69,46 @@ export class KeySharing extends Store<Readonly<Record<string, number | undefined
         };
     }
 
+    /** Shares the key of a large room while its author is still typing. */
+    prepareAhead(roomId: string): void {
+        const room = this.client.getRoom(roomId);
+        const isUnderWay = this.getSnapshot()[roomId] !== undefined;
+
+        if (room && isLargeRoom(room) && !isUnderWay) cryptoOf(this.client).prepareToEncrypt(room);
+    }
+
     #adapt(encryptor: RoomEncryptor, room: Room): void {
         this.#adapted.add(encryptor);
         trackOnDemand(encryptor, room);
 
-        // The SDK would read all devices from its store for each message. Other servers may have failed before.
+        // Sessions in a large room are prepared in steps.
         const claims = encryptor.keyClaimManager;
-        const needsCheck = (id: string): boolean =>
-            !isLargeRoom(room) || !this.#isPrepared(id) || serverOf(id) !== this.client.getDomain();
         encryptor.keyClaimManager = {
-            ensureSessionsForUsers: (log, users) =>
-                claims.ensureSessionsForUsers(
-                    log,
-                    users.filter((user) => needsCheck(user.toString())),
-                ),
+            ensureSessionsForUsers: async (log, users) => {
+                const lacking = users.filter((user) => !isLargeRoom(room) || !this.#isPrepared(user.toString()));
+                await claims.ensureSessionsForUsers(log, lacking);
+            },
         };
 
         const discard = encryptor.forceDiscardSession.bind(encryptor);
         encryptor.forceDiscardSession = () => {
             this.#withoutKey.add(room);
-            return discard();
+            this.#reuse.forget(room.roomId);
+            return isLargeRoom(room) ? this.#reuse.replace(room.roomId, discard) : discard();
         };
+
+        // Sending tries again, and reports a failure.
+        const prepare = encryptor.prepareForEncryption.bind(encryptor);
+        encryptor.prepareForEncryption = (...options) => prepare(...options).catch(logged("keySharing"));
 
         const share = encryptor.ensureEncryptionSession.bind(encryptor);
         encryptor.ensureEncryptionSession = async (...options) => {
             try {
                 const userIds = await recipientsToTrack(room);
-                if (isLargeRoom(room)) await this.#prepareInSteps(room, userIds);
-                else if (userIds.some((id) => !this.#fetched.has(id))) await this.#fetchDevices(userIds);
+                if (isLargeRoom(room)) return await this.#shareInLargeRoom(room, userIds, () => share(...options));
 
+                this.#reuse.forget(room.roomId);
+                if (userIds.some((id) => !this.#fetched.has(id))) await this.#fetchDevices(userIds);
                 await share(...options);
             } finally {
                 this.#report(room, undefined);
@@ -96,24 +116,40 @@ export class KeySharing extends Store<Readonly<Record<string, number | undefined
         };
     }
 
+    async #shareInLargeRoom(room: Room, userIds: readonly string[], share: () => Promise<void>): Promise<void> {
+        const { roomId } = room;
+        const encryptor = cryptoOf(this.client).roomEncryptors[roomId]!;
+        const claimedBefore = this.#claimedUsers;
+        await this.#prepareInSteps(room, userIds);
+
+        if (await this.#reuse.isWornOut(roomId, encryptor.encryptionSettings)) await encryptor.forceDiscardSession();
+
+        // Somebody may have left during the preparation.
+        const audience = { userIds: await recipientsToTrack(room), historyVisibility: room.getHistoryVisibility() };
+        await this.#reuse.shareIfChanged(roomId, audience, () => {
+            const lacking = this.#withoutKey.delete(room) ? userIds.length : this.#claimedUsers - claimedBefore;
+            const report = (done: number): void =>
+                this.#report(room, PREPARATION_SHARE + (1 - PREPARATION_SHARE) * done);
+            if (lacking >= MANY_MEMBERS) this.#shareInParts(roomId, report);
+
+            return share();
+        });
+    }
+
     async #prepareInSteps(room: Room, userIds: readonly string[]): Promise<void> {
         this.#report(room, 0);
         // Those of known members may have changed.
         await this.#fetchDevices([]);
 
-        const claimedBefore = this.#claimedUsers;
-        const waiting = userIds.filter((id) => !this.#isPrepared(id));
+        // Other servers may have failed before.
+        const isRemote = (id: string): boolean => serverOf(id) !== this.client.getDomain();
+        const waiting = userIds.filter((id) => !this.#isPrepared(id) || isRemote(id));
         for (let done = 0; done < waiting.length; done += MEMBERS_PER_STEP) {
             this.#report(room, (PREPARATION_SHARE * done) / waiting.length);
             await this.#prepare(waiting.slice(done, done + MEMBERS_PER_STEP));
         }
 
         this.#report(room, PREPARATION_SHARE);
-        const lacking = this.#withoutKey.delete(room) ? userIds.length : this.#claimedUsers - claimedBefore;
-        if (lacking >= MANY_MEMBERS)
-            this.#shareInParts(room.roomId, (done) =>
-                this.#report(room, PREPARATION_SHARE + (1 - PREPARATION_SHARE) * done),
-            );
     }
 
     async #prepare(userIds: readonly string[]): Promise<void> {
@@ -150,12 +186,29 @@ export class KeySharing extends Store<Readonly<Record<string, number | undefined
 
         processor.makeOutgoingRequest = (request, prove) => {
             const sent = request as { type?: number; body: string };
-            if (sent.type === KEYS_CLAIM) this.#claimedUsers += Object.keys(JSON.parse(sent.body).one_time_keys).length;
+            const field = sent.type === KEYS_CLAIM ? "one_time_keys" : sent.type === KEYS_QUERY && "device_keys";
+            const userIds = field ? Object.keys(JSON.parse(sent.body)[field]) : [];
+            if (sent.type === KEYS_CLAIM) this.#claimedUsers += userIds.length;
 
-            return send(request, prove).catch((error: unknown) => {
-                if (!isRefusal(error) && sent.type === KEYS_QUERY) this.#unansweredQueries++;
-                throw error;
-            });
+            return send(request, prove)
+                .catch((error: unknown) => {
+                    if (!isRefusal(error) && sent.type === KEYS_QUERY) this.#unansweredQueries++;
+                    throw error;
+                })
+                .finally(() => this.#reuse.noteChange(userIds));
+        };
+    }
+
+    #countMessages(): void {
+        const { olmMachine } = cryptoOf(this.client);
+        const encrypt = olmMachine.encryptRoomEvent.bind(olmMachine);
+
+        olmMachine.encryptRoomEvent = async (room, ...event) => {
+            const roomId = room.toString();
+            const encrypted = await encrypt(room, ...event);
+
+            this.#reuse.noteMessage(roomId, JSON.parse(encrypted).ciphertext);
+            return encrypted;
         };
     }
 

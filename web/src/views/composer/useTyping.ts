@@ -1,4 +1,4 @@
-/** Sends typing notifications, at most every ten seconds. */
+/** While somebody types, tells the room and prepares its key, at most every ten seconds. */
 import { useEffect, useRef } from "react";
 import { useClient } from "../ClientContext.ts";
 
@@ -21,6 +21,7 @@ export function useTyping(roomId: string): (text: string) => void {
         } else if (now - sentAt.current > TYPING_EVERY_MS) {
             sentAt.current = now;
             client.actions.setTyping(roomId, true);
+            void client.prepareToSend(roomId);
         }
     };
 }
