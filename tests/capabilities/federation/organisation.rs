@@ -119,7 +119,7 @@ async fn a_private_number_is_copied_only_once_a_template_needs_it_and_a_partner_
     let partner = officer(&group.sites[2]).await;
     let doctor = group.doctor(HOSPITAL, 1).await;
     nurse(&group.sites[HOSPITAL], 2).await;
-    wait_for_copy(sender, "/readiness/people", json!(3)).await;
+    wait_for_copy(sender, "/readiness/ringing", json!(3)).await;
 
     group.sites.cut(HOSPITAL, CLINIC);
     let alert = raise(sender, plan_for("Fire", &[at(HOSPITAL, "")])).await;
