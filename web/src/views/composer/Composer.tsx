@@ -75,8 +75,12 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
 
     useEffect(() => void client.media.fetchUploadLimit(), [client]);
     useEffect(() => {
-        // A dialog that closes at the same time first returns the focus to its button, in a microtask.
-        if (matchMedia("(pointer: fine)").matches) queueMicrotask(() => field.current?.focus({ preventScroll: true }));
+        if (!matchMedia("(pointer: fine)").matches) return;
+        const focus = (): void => field.current?.focus({ preventScroll: true });
+
+        // A dialog that closes later leaves the cursor here. One that has just closed returns it to its button, in a microtask.
+        focus();
+        queueMicrotask(focus);
     }, []);
     useLayoutEffect(() => {
         const area = field.current;
