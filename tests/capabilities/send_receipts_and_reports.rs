@@ -52,6 +52,24 @@ async fn private_receipts_and_read_markers_are_not_sent_to_others() {
 }
 
 #[tokio::test]
+async fn a_receipt_carries_markers_and_does_not_fail_with_them() {
+    let server = Server::start().await;
+    let alice = server.register("alice").await;
+    let room = alice.create_room(json!({})).await;
+    let sent = alice.send_text(&room, "1").await;
+
+    let markers = json!({ "m.fully_read": sent, "m.read.private": "$deleted" });
+    let body = json!({ "thread_id": "main", "io.alphorn.markers": markers });
+    alice.post(&room_path(&room, &format!("receipt/m.read/{}", segment(&sent))), body).await.expect_ok();
+
+    let own = &alice.sync(None).await["rooms"]["join"][&room];
+    assert_eq!(own["account_data"]["events"][0]["content"]["event_id"], sent);
+    let receipts = &own["ephemeral"]["events"][0]["content"][&sent];
+    assert_eq!(receipts["m.read"][&alice.user_id]["thread_id"], "main");
+    assert!(receipts.get("m.read.private").is_none(), "{receipts}");
+}
+
+#[tokio::test]
 async fn a_new_device_receives_its_own_receipt_however_many_are_newer() {
     /// With two kinds each, their receipts are more than a first sync contains.
     const THREADS: usize = 251;

@@ -24,6 +24,17 @@ test("a mark is sent once, however long the server takes to report it", async ()
     expect(server.mock.calls.flat()).toEqual(["$1", "$2"]);
 });
 
+test("marks that follow each other closely become one, unless the page is left", async () => {
+    const { server, marks } = reader();
+    for (const eventId of ["$1", "$2", "$3", "$4", "$5"]) {
+        marks.set("!room", { eventId, send: () => server(eventId), pauseMs: 3_000 });
+        await vi.advanceTimersByTimeAsync(1_100);
+    }
+    marks.flush();
+
+    expect(server.mock.calls.flat()).toEqual(["$1", "$3", "$5"]);
+});
+
 test("after an outage, the latest mark arrives", async () => {
     const { server, read } = reader();
     server.mockRejectedValueOnce(new Failure("offline"));

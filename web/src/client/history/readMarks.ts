@@ -7,12 +7,15 @@ const RETRY_MS = 5_000;
 interface Mark {
     eventId: string;
     send: () => Promise<unknown>;
+    /** The next mark of its kind waits this long after it. */
+    pauseMs?: number;
 }
 
 export class ReadMarks {
     readonly #latest = new Map<string, Mark>();
     readonly #unsent = new Set<string>();
     readonly #timers = new Map<string, ReturnType<typeof setTimeout>>();
+    readonly #pausedUntil = new Map<string, number>();
 
     constructor(private readonly isRunning: () => boolean) {}
 
@@ -32,7 +35,8 @@ export class ReadMarks {
     }
 
     #sendAfter(kind: string, delayMs: number): void {
-        const timer = setTimeout(() => void this.#send(kind), delayMs);
+        const pauseMs = (this.#pausedUntil.get(kind) ?? 0) - performance.now();
+        const timer = setTimeout(() => void this.#send(kind), Math.max(delayMs, pauseMs));
         this.#timers.set(kind, timer);
     }
 
@@ -42,6 +46,7 @@ export class ReadMarks {
         if (!this.isRunning()) return;
 
         const mark = this.#latest.get(kind)!;
+        this.#pausedUntil.set(kind, performance.now() + (mark.pauseMs ?? 0));
         try {
             await mark.send();
         } catch (error) {
@@ -51,6 +56,6 @@ export class ReadMarks {
         }
 
         if (this.#latest.get(kind) === mark) this.#unsent.delete(kind);
-        else await this.#send(kind);
+        else this.#sendAfter(kind, 0);
     }
 }

@@ -13,8 +13,15 @@ import { ReadMarks } from "./readMarks.ts";
 import type { RoomHistory } from "./roomHistory.ts";
 import type { Unread } from "./unread.ts";
 
-/** The floor only shortens later searches, and only other clients use `m.fully_read`. Neither has to follow each message. */
+/**
+ * The floor only shortens later searches, and only other clients use `m.fully_read`. They travel with the next receipt, or
+ * alone after this time.
+ */
 const MARKERS_DELAY_MS = 60_000;
+
+/** In a lively group, one receipt covers several messages. */
+const GROUP_PAUSE_MS = 3_000;
+const CHAT_MEMBERS_MAX = 5;
 
 const KEY_WAIT_MS = 20_000;
 
@@ -162,13 +169,20 @@ export class Reading {
                 if (isRefusal(error)) history.receipts.withdraw(mark);
                 throw error;
             });
-        this.#marks.set(`${roomId} ${scope} ${type}`, { eventId, send });
+        const pauseMs = history.room.getJoinedMemberCount() > CHAT_MEMBERS_MAX ? GROUP_PAUSE_MS : 0;
+        this.#marks.set(`${roomId} ${scope} ${type}`, { eventId, send, pauseMs });
     }
 
-    #post(roomId: string, type: ReceiptType, scope: string, eventId: string): Promise<unknown> {
-        const body = scope === EVERYWHERE ? {} : { thread_id: scope };
+    async #post(roomId: string, type: ReceiptType, scope: string, eventId: string): Promise<void> {
+        const markers = this.#markers.get(roomId);
+        const body = { thread_id: scope === EVERYWHERE ? undefined : scope, "io.alphorn.markers": markers };
 
-        return request(this.client, "POST", apiPath`/rooms/${roomId}/receipt/${type}/${eventId}`, body);
+        await request(this.client, "POST", apiPath`/rooms/${roomId}/receipt/${type}/${eventId}`, body);
+        this.#noteSent(roomId, markers);
+    }
+
+    #noteSent(roomId: string, markers: object | undefined): void {
+        if (this.#markers.get(roomId) === markers) this.#markers.delete(roomId);
     }
 
     #sendMarkers(history: RoomHistory, fullyRead: string | null): void {
@@ -181,10 +195,11 @@ export class Reading {
         if (floor) markers[PRIVATE] = this.#note(history, PRIVATE, EVERYWHERE, floor.id).eventId;
         this.#markers.set(roomId, markers);
 
-        const send = (): Promise<unknown> =>
-            request(this.client, "POST", apiPath`/rooms/${roomId}/read_markers`, markers).then(
-                () => this.#markers.get(roomId) === markers && this.#markers.delete(roomId),
-            );
+        const send = async (): Promise<void> => {
+            const unsent = this.#markers.get(roomId);
+            if (unsent) await request(this.client, "POST", apiPath`/rooms/${roomId}/read_markers`, unsent);
+            this.#noteSent(roomId, unsent);
+        };
         this.#marks.set(roomId, { eventId: Object.values(markers).join(), send }, MARKERS_DELAY_MS);
     }
 }

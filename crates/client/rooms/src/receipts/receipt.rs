@@ -17,12 +17,36 @@ use crate::access;
 pub(super) const RECEIPT_TYPES: [&str; 2] = ["m.read", "m.read.private"];
 
 /// The read marker, which is stored as account data.
-pub(super) const FULLY_READ: &str = "m.fully_read";
+const FULLY_READ: &str = "m.fully_read";
 
 #[derive(Deserialize)]
 pub(super) struct Body {
     #[serde(default)]
     thread_id: Option<Value>,
+    /// What `/read_markers` takes, which saves that request.
+    #[serde(default, rename = "io.alphorn.markers")]
+    markers: Markers,
+}
+
+#[derive(Default, Deserialize)]
+pub(super) struct Markers {
+    #[serde(default, rename = "m.fully_read")]
+    fully_read: Option<OwnedEventId>,
+    #[serde(default, rename = "m.read")]
+    read: Option<OwnedEventId>,
+    #[serde(default, rename = "m.read.private")]
+    private: Option<OwnedEventId>,
+}
+
+impl Markers {
+    pub(super) fn into_positions(self) -> Vec<ReadPosition> {
+        [(FULLY_READ, self.fully_read), ("m.read", self.read), ("m.read.private", self.private)]
+            .into_iter()
+            .filter_map(|(kind, event)| {
+                Some(ReadPosition { kind: kind.to_owned(), event: event?, thread: None })
+            })
+            .collect()
+    }
 }
 
 pub(super) async fn post(
@@ -39,7 +63,11 @@ pub(super) async fn post(
     if kind == FULLY_READ && thread.is_some() {
         return Err(Refusal::invalid_param("`m.fully_read` cannot have a `thread_id`").into());
     }
-    move_markers(&app, &client, room, vec![ReadPosition { kind, event, thread }]).await?;
+
+    let receipt = ReadPosition { kind, event, thread };
+    let mut optional = body.markers.into_positions();
+    optional.retain(|marker| (&marker.kind, &marker.thread) != (&receipt.kind, &receipt.thread));
+    move_markers(&app, &client, room, vec![receipt], optional).await?;
     empty_object()
 }
 
@@ -51,12 +79,14 @@ pub(super) struct ReadPosition {
     pub(super) thread: Option<String>,
 }
 
-/// Moves receipts and markers forwards. Those that would move backwards are ignored.
+/// Moves receipts and markers forwards. Those that would move backwards are ignored, and so are `optional` ones whose event
+/// is gone.
 pub(super) async fn move_markers(
     app: &App,
     client: &Client,
     room: OwnedRoomId,
     markers: Vec<ReadPosition>,
+    optional: Vec<ReadPosition>,
 ) -> Result<(), Refusal> {
     let is_unknown =
         |marker: &&ReadPosition| marker.kind != FULLY_READ && !RECEIPT_TYPES.contains(&marker.kind.as_str());
@@ -72,6 +102,12 @@ pub(super) async fn move_markers(
             let mut facts = Vec::new();
             for marker in &markers {
                 facts.extend(move_marker(&view, row.nid, &room, marker.clone(), ts)?);
+            }
+            for marker in &optional {
+                match move_marker(&view, row.nid, &room, marker.clone(), ts) {
+                    Err(ReadError::Refused(_)) => {}
+                    moved => facts.extend(moved?),
+                }
             }
             Ok((facts, ()))
         })

@@ -109,7 +109,7 @@ impl Routing {
                 // A private receipt must not show in the time at which the author's poll returns.
                 let author = self.authors.get(event.as_str()).filter(|_| kind == "m.read");
                 others.extend(author.map(|author| (author.clone(), Urgency::Gathered)));
-                others.push((Topic::room(room.as_str()), Urgency::Gathered));
+                others.push((Topic::room(room.as_str()), Urgency::Lazy));
                 Urgency::Gathered
             }
             Fact::Account(AccountFact::AccountDataSet { kind, .. }) if kind == "m.fully_read" => {

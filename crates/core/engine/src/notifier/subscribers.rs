@@ -31,6 +31,9 @@ const SMALL_ROOM_MEMBERS: u64 = 5;
 const DELAY_PER_MEMBER: Duration = Duration::from_millis(200);
 const DELAY_MAX: Duration = Duration::from_secs(20);
 
+/// Changes that nobody waits for are gathered this many times longer, so that most of them travel with a message.
+const LAZY_FACTOR: u32 = 4;
+
 /// How long changes are gathered that concern one person, such as the ticks of their own message.
 const PERSONAL_DELAY: Duration = Duration::from_millis(800);
 
@@ -59,6 +62,8 @@ pub(crate) enum Urgency {
     NowIfRare(Kind),
     /// Together with other changes.
     Gathered,
+    /// The same, but later.
+    Lazy,
     /// With their next response, because it needs none of its own.
     Never,
 }
@@ -92,6 +97,10 @@ fn delay(topic: &Topic, members: u64) -> Duration {
     }
     let further_members = u32::try_from(members.saturating_sub(SMALL_ROOM_MEMBERS)).unwrap_or(u32::MAX);
     DELAY_PER_MEMBER.saturating_mul(further_members).min(DELAY_MAX)
+}
+
+fn lazy_delay(topic: &Topic, members: u64) -> Duration {
+    (delay(topic, members) * LAZY_FACTOR).min(DELAY_MAX)
 }
 
 fn last_tick(time: Instant) -> Instant {
@@ -185,8 +194,16 @@ struct Audience {
     followers: Waiters,
     /// Long polls for which nothing of this topic is gathered yet.
     idle: Waiters,
+    /// Long polls for which only lazy changes are gathered.
+    lazy: Waiters,
     /// The other long polls.
     gathering: Waiters,
+}
+
+impl Audience {
+    fn polls(&self) -> impl Iterator<Item = &Arc<Waiter>> {
+        self.idle.values().chain(self.lazy.values()).chain(self.gathering.values())
+    }
 }
 
 /// The last notifications of a group of topics, for polls that subscribe after them.
@@ -194,6 +211,7 @@ struct Audience {
 struct History {
     by_priority: [NotificationCount; Priority::ALL.len()],
     gathered: NotificationCount,
+    lazy: NotificationCount,
     /// The time of the last change of each [`Kind`].
     rare_at: [Option<Instant>; 2],
     alerted_at: Option<Instant>,
@@ -231,15 +249,22 @@ impl Subscribers {
             waiter.wake(priority_for(priority, members));
         }
         let is_gathering = history.is_some_and(|last| last.gathered > since);
+        let is_lazy = history.is_some_and(|last| last.lazy > since);
         if is_gathering {
             waiter.wake_after(Instant::now(), delay(&topic, members));
+        } else if is_lazy {
+            waiter.wake_after(Instant::now(), lazy_delay(&topic, members));
         }
 
         // Subscribers of the same topic share its text, which saves memory: many subscribe to many rooms.
         let topic = self.by_topic.get_key_value(&topic).map_or(topic, |(shared, _)| shared.clone());
         let audience = self.by_topic.entry(topic.clone()).or_default();
         audience.members = members;
-        let list = if is_gathering { &mut audience.gathering } else { &mut audience.idle };
+        let list = match (is_gathering, is_lazy) {
+            (true, _) => &mut audience.gathering,
+            (false, true) => &mut audience.lazy,
+            (false, false) => &mut audience.idle,
+        };
         list.insert(waiter.id, Arc::clone(waiter));
         topic
     }
@@ -252,7 +277,8 @@ impl Subscribers {
     pub(super) fn remove(&mut self, waiter: &Waiter, topic: &Topic) {
         let Some(audience) = self.by_topic.get_mut(topic) else { return };
         let mut remaining = 0;
-        for list in [&mut audience.followers, &mut audience.idle, &mut audience.gathering] {
+        for list in [&mut audience.followers, &mut audience.idle, &mut audience.lazy, &mut audience.gathering]
+        {
             list.remove(&waiter.id);
             remaining += list.len();
         }
@@ -263,7 +289,9 @@ impl Subscribers {
 
     /// Returns the number of subscribers that a gathered change would add work for.
     pub(super) fn count_idle(&self, topic: &Topic) -> usize {
-        self.by_topic.get(topic).map_or(0, |audience| audience.followers.len() + audience.idle.len())
+        self.by_topic
+            .get(topic)
+            .map_or(0, |audience| audience.followers.len() + audience.idle.len() + audience.lazy.len())
     }
 
     pub(super) fn notify(&mut self, topic: &Topic, urgency: Urgency) {
@@ -287,7 +315,7 @@ impl Subscribers {
                     Priority::Ordinary
                 })
             }
-            Urgency::Gathered => None,
+            Urgency::Gathered | Urgency::Lazy => None,
             Urgency::Never => return,
         };
 
@@ -298,13 +326,54 @@ impl Subscribers {
         if let Some(priority) = priority {
             history.by_priority[priority as usize] = self.count;
             let priority = priority_for(priority, audience.members);
-            audience.idle.values().chain(audience.gathering.values()).for_each(|poll| poll.wake(priority));
+            audience.polls().for_each(|poll| poll.wake(priority));
+        } else if urgency == Urgency::Lazy {
+            history.lazy = self.count;
+            for (id, poll) in std::mem::take(&mut audience.idle) {
+                poll.wake_after(now, lazy_delay(topic, audience.members));
+                audience.lazy.insert(id, poll);
+            }
         } else {
             history.gathered = self.count;
-            for (id, poll) in std::mem::take(&mut audience.idle) {
+            for (id, poll) in
+                std::mem::take(&mut audience.idle).into_iter().chain(std::mem::take(&mut audience.lazy))
+            {
                 poll.wake_after(now, delay);
                 audience.gathering.insert(id, poll);
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// It must not matter whether a poll subscribes before or after the changes.
+    fn assert_due_in(seconds: u64, changes: &[Urgency]) {
+        let topic = Topic::room("!team:here.test");
+        let interest = Interest { topic: topic.clone(), members: 20 };
+        let polls = [Waiter::new(1), Waiter::new(2)];
+        let mut subscribers = Subscribers::default();
+
+        let before = Instant::now();
+        subscribers.add_poll(&polls[0], interest.clone(), NotificationCount::default());
+        for urgency in changes {
+            subscribers.notify(&topic, *urgency);
+        }
+        subscribers.add_poll(&polls[1], interest, NotificationCount::default());
+
+        let delay = Duration::from_secs(seconds);
+        for poll in polls {
+            let due = poll.pending.lock().gathered_until.unwrap();
+            assert!((before + delay - TICK..=Instant::now() + delay).contains(&due), "{changes:?}");
+        }
+    }
+
+    #[test]
+    fn read_marks_wait_longer_unless_another_change_is_due() {
+        assert_due_in(12, &[Urgency::Lazy]);
+        assert_due_in(3, &[Urgency::Lazy, Urgency::Gathered]);
+        assert_due_in(3, &[Urgency::Gathered, Urgency::Lazy]);
     }
 }
