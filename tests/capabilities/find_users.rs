@@ -242,6 +242,44 @@ async fn only_a_few_direct_chats_with_the_same_person_open_without_an_invitation
 }
 
 #[tokio::test]
+async fn a_device_fetches_only_the_parts_of_the_list_that_have_changed() {
+    let server = organisation().await;
+    let alice = server.register("alice").await;
+    let bob = server.register("bob").await;
+    let changes = async |known: &Value| {
+        let path = format!("/_alphorn/v1/people/changes?known={}", known.as_str().unwrap());
+        alice.get(&path).await.expect_ok()
+    };
+    let parts = |changes: &Value| changes["parts"].as_object().unwrap().values().cloned().collect::<Vec<_>>();
+
+    let first = changes(&json!("")).await;
+    assert_eq!(
+        (parts(&first).len(), &first["complete"], &first["presence"]),
+        (2, &json!(true), &json!("--"))
+    );
+
+    bob.sync(None).await;
+    let unchanged = changes(&first["known"]).await;
+    let is_bob_first = parts(&first)[0][0]["user_id"] == bob.user_id;
+    assert_eq!((&unchanged["parts"], &unchanged["known"]), (&json!({}), &first["known"]));
+    assert_eq!(unchanged["presence"], if is_bob_first { "o-" } else { "-o" });
+
+    let phone = format!("/_matrix/client/v3/profile/{}/io.alphorn.phone", segment(&bob.user_id));
+    bob.put(&phone, json!({"io.alphorn.phone": "4711"})).await.expect_ok();
+    let changed = changes(&first["known"]).await;
+    let profile = json!({"displayname": "bob", "io.alphorn.phone": "4711"});
+    assert_eq!(parts(&changed), [json!([{"user_id": bob.user_id, "profile": profile}])]);
+
+    let admin = crate::admin_api::administrator(&server).await;
+    let before = changes(&changed["known"]).await;
+    let lock = format!("/_alphorn/admin/v1/people/{}/lock", segment(&bob.user_id));
+    admin.put(&lock, json!({"locked": true})).await.expect_ok();
+    assert_eq!(parts(&changes(&before["known"]).await), [json!([])]);
+
+    alice.get("/_alphorn/v1/people/changes?known=abcd").await.expect_error(400, "M_INVALID_PARAM");
+}
+
+#[tokio::test]
 async fn the_list_of_colleagues_shows_each_change_at_once() {
     let server = organisation().await;
     let alice = server.register("alice").await;

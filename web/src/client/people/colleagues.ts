@@ -1,7 +1,9 @@
 /** All people of the organisation. A personal device stores them, for times without a server. */
 import type { MatrixClient } from "matrix-js-sdk";
 import { parseColleague, type Colleague } from "../../model/colleagues.ts";
+import type { Presence } from "../../model/roomDetails.ts";
 import { Store } from "../../model/store.ts";
+import { Failure } from "../failures.ts";
 import { request } from "../request.ts";
 import { serverNow } from "../serverTime.ts";
 import { logFailure } from "../../model/failureLog.ts";
@@ -16,20 +18,32 @@ export interface ColleagueList {
     receivedAt: number | null;
 }
 
-interface StoredList {
-    people: Colleague[];
-    receivedAt: number;
+/** The server's list in its parts, and the token that tells the server which ones this device has. */
+interface Copy {
+    parts: Record<string, unknown[]>;
+    known: string;
 }
 
-/** 10,000 people. Others are found by the server's search. */
-const PAGES_MAX = 20;
+interface Changes extends Copy {
+    complete: boolean;
+    presence?: string;
+}
+
+/** Earlier versions have stored `people`. */
+type StoredList = { receivedAt: number } & ({ copy: Copy } | { people: Colleague[] });
+
+const PRESENCES: Record<string, Presence> = { o: "here", u: "away" };
+/** Enough for the longest list, even if it changes meanwhile. */
+const REQUESTS_MAX = 10;
 /** Names and roles rarely change. */
 const STALE_MS = 15 * 60_000;
-/** The list is large, so a device on which nobody looks at it asks less often. */
+/** A device on which nobody looks at it asks less often. */
 const STORED_STALE_MS = 60 * 60_000;
 
 export class Colleagues extends Store<ColleagueList> {
     #byId = new Map<string, Colleague>();
+    #copy: Copy = { parts: {}, known: "" };
+    #restored: Promise<unknown> | undefined;
     #loadedAt = -Infinity;
     /** The last request, until its response is stored. Null after a failure. */
     #storing: Promise<void> | null = null;
@@ -45,9 +59,13 @@ export class Colleagues extends Store<ColleagueList> {
         // A list that has already arrived is not stored.
         if (this.getSnapshot().receivedAt !== null) this.#storing = null;
 
-        void stored.read().then((list) => {
+        this.#restored = stored.read().then((list) => {
             const { receivedAt, hasFailed } = this.getSnapshot();
-            if (list && receivedAt === null) this.#show(list, hasFailed);
+            if (!list || receivedAt !== null) return;
+
+            if ("copy" in list) this.#copy = list.copy;
+            const people = "copy" in list ? peopleOf(list.copy).map((one) => ({ ...one, status: null })) : list.people;
+            this.#show(people, list.receivedAt, hasFailed);
         });
     }
 
@@ -79,6 +97,7 @@ export class Colleagues extends Store<ColleagueList> {
 
         this.#storing = null;
         this.#byId = new Map();
+        this.#copy = { parts: {}, known: "" };
         this.set({ people: [], loaded: true, hasFailed: true, receivedAt: null });
         await this.#stored?.remove();
     }
@@ -88,40 +107,39 @@ export class Colleagues extends Store<ColleagueList> {
     }
 
     async #load(): Promise<void> {
-        const people = await this.#fetchAll().catch((error: unknown) => {
+        const { copy, presence } = await this.#fetchChanges().catch((error: unknown) => {
             this.set({ ...this.getSnapshot(), loaded: true, hasFailed: true });
             throw error;
         });
 
         const receivedAt = serverNow();
-        this.#show({ people, receivedAt }, false);
-        await this.#stored?.write({
-            people: people.map((one) => ({ ...one, presence: null, status: null })),
-            receivedAt,
-        });
+        this.#copy = copy;
+        this.#show(peopleOf(copy, presence), receivedAt, false);
+        await this.#stored?.write({ copy, receivedAt });
     }
 
-    async #fetchAll(): Promise<Colleague[]> {
-        const people: Colleague[] = [];
-        let from: string | undefined;
+    async #fetchChanges(): Promise<{ copy: Copy; presence?: string }> {
+        await this.#restored;
+        let copy = this.#copy;
 
-        for (let page = 0; page < PAGES_MAX; page++) {
-            const answer: { people: unknown[]; next_batch?: string } = await request(
+        for (let count = 0; count < REQUESTS_MAX; count++) {
+            const query = { known: copy.known };
+            const changes = await request<Changes>(
                 this.client,
                 "GET",
-                "/people",
+                "/people/changes",
                 undefined,
-                { from },
+                query,
                 "/_alphorn/v1",
             );
-            people.push(...answer.people.flatMap((one) => parseColleague(one, serverNow()) ?? []));
-            from = answer.next_batch;
-            if (!from) break;
+
+            copy = { parts: { ...copy.parts, ...changes.parts }, known: changes.known };
+            if (changes.complete) return { copy, presence: changes.presence };
         }
-        return people;
+        throw new Failure("unknown");
     }
 
-    #show({ people, receivedAt }: StoredList, hasFailed: boolean): void {
+    #show(people: readonly Colleague[], receivedAt: number, hasFailed: boolean): void {
         this.#byId = new Map(people.map((person) => [person.id, person]));
 
         const me = this.client.getSafeUserId();
@@ -130,6 +148,16 @@ export class Colleagues extends Store<ColleagueList> {
             .sort((a, b) => a.name.localeCompare(b.name) || (a.id < b.id ? -1 : 1));
         this.set({ people: sorted, loaded: true, hasFailed, receivedAt });
     }
+}
+
+/** An object lists keys that are numbers in their order, which is that of the letters. */
+function peopleOf({ parts }: Copy, letters = ""): Colleague[] {
+    return Object.values(parts)
+        .flat()
+        .flatMap((entry, index) => {
+            const person = parseColleague(entry, serverNow());
+            return person ? { ...person, presence: PRESENCES[letters.charAt(index)] ?? null } : [];
+        });
 }
 
 const instances = new WeakMap<MatrixClient, Colleagues>();

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use alphorn_engine::{PresenceState, ReadError};
-use alphorn_http::{App, JsonResponse, NonGuestClient, Query, federation::Site};
+use alphorn_http::{App, Client, JsonResponse, NonGuestClient, Query, federation::Site};
 use alphorn_model::{
     RawJson, Refusal, Seq,
     work_profile::{DEPARTMENT, EMAIL, EXTENSION, PHONE, ROLE, SITE},
@@ -17,13 +17,13 @@ use axum::{Extension, extract::State};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
-use super::search::is_visible;
+use super::{colleague_changes::Fingerprint, search::is_visible};
 
 /// The number of accounts to read for one page.
 const PAGE_MAX: usize = 500;
 
 /// Enough pages for 16,000 people.
-const CACHED_PAGES_MAX: usize = 32;
+pub(super) const CACHED_PAGES_MAX: usize = 32;
 
 /// The beginning of tokens for pages with the people of other sites.
 const OTHER_SITES: &str = "sites";
@@ -50,22 +50,23 @@ pub(super) struct Params {
     from: Option<String>,
 }
 
-struct Person {
-    user_id: String,
-    profile: RawJson,
+pub(super) struct Person {
+    pub(super) user_id: String,
+    pub(super) profile: RawJson,
+    pub(super) fingerprint: Fingerprint,
 }
 
 impl Person {
     fn new(user_id: String, profile: &BTreeMap<&str, RawJson>) -> Result<Self, ReadError> {
         let profile = RawJson::of(profile).map_err(|error| Refusal::caused_by(&error))?;
-        Ok(Self { user_id, profile })
+        Ok(Self { fingerprint: Fingerprint::of(&user_id, &profile), user_id, profile })
     }
 }
 
 #[derive(Clone)]
-struct Page {
-    people: Arc<[Person]>,
-    next_batch: Option<String>,
+pub(super) struct Page {
+    pub(super) people: Arc<[Person]>,
+    pub(super) next_batch: Option<String>,
 }
 
 /// Pages of this server's people by their token, each with the last record of the snapshot that it was read from.
@@ -94,6 +95,37 @@ impl PageCache {
     }
 }
 
+/// The list as one user sees it.
+pub(super) struct Pages {
+    app: App,
+    cache: PageCache,
+    user: String,
+}
+
+impl Pages {
+    pub(super) fn new(app: &App, cache: PageCache, client: &Client) -> Self {
+        Self { app: app.clone(), cache, user: client.user.to_string() }
+    }
+
+    /// `from` is empty for the first page.
+    pub(super) fn read(&self, reader: &Reader<'_>, from: &str) -> Result<Page, ReadError> {
+        if !self.app.finds_everyone() {
+            return read_page(reader, from, Some(&self.user));
+        }
+
+        let Some(federation) = self.app.federation() else { return self.cache.read(reader, from) };
+        if let Some(after) = from.strip_prefix(OTHER_SITES) {
+            return read_page_of_sites(reader, federation.sites(), after);
+        }
+
+        let mut page = self.cache.read(reader, from)?;
+        if page.next_batch.is_none() && !reader.site_people_after("", 1)?.is_empty() {
+            page.next_batch = Some(OTHER_SITES.to_owned());
+        }
+        Ok(page)
+    }
+}
+
 #[derive(Serialize)]
 struct ListedPerson<'a> {
     user_id: &'a str,
@@ -116,34 +148,16 @@ pub(super) async fn get(
     NonGuestClient(client): NonGuestClient,
     Query(params): Query<Params>,
 ) -> alphorn_http::Result {
-    let user = client.user.to_string();
+    let pages = Pages::new(&app, cache, &client);
     let from = params.from.unwrap_or_default();
-    let finds_everyone = app.finds_everyone();
-    let federation = app.federation().cloned();
-    let page = app.engine().read(move |reader| {
-        if !finds_everyone {
-            return read_page(reader, &from, Some(&user));
-        }
-
-        let Some(federation) = federation else { return cache.read(reader, &from) };
-        if let Some(after) = from.strip_prefix(OTHER_SITES) {
-            return read_page_of_sites(reader, federation.sites(), after);
-        }
-
-        let mut page = cache.read(reader, &from)?;
-        if page.next_batch.is_none() && !reader.site_people_after("", 1)?.is_empty() {
-            page.next_batch = Some(OTHER_SITES.to_owned());
-        }
-        Ok(page)
-    });
-    let page = page.await?;
+    let page = app.engine().read(move |reader| pages.read(reader, &from)).await?;
 
     let has_presence = app.config().presence;
     let presence_of = |user: &str| {
         let presence = app.engine().ephemeral().presence(user);
         presence.map_or(PresenceState::Offline, |presence| presence.state).as_str()
     };
-    let people = page.people.iter().map(|Person { user_id, profile }| ListedPerson {
+    let people = page.people.iter().map(|Person { user_id, profile, .. }| ListedPerson {
         user_id,
         profile,
         presence: has_presence.then(|| presence_of(user_id)),
