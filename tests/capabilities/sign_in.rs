@@ -351,3 +351,27 @@ async fn usernames_and_passwords_are_normalised() {
         server.post(LOGIN, password_login(entered, composed)).await.expect_ok();
     }
 }
+
+#[tokio::test]
+async fn the_start_document_has_what_each_of_its_routes_returns_to_the_caller() {
+    const START: &str = "/_alphorn/v1/start";
+
+    let server = Server::start().await;
+    let alice = server.register("alice").await;
+    let user = alphorn_tests::segment(&alice.user_id);
+    let lock = format!("/_matrix/client/v3/user/{user}/account_data/io.alphorn.keyring.password");
+    alice.put(&lock, json!({ "of": "alice" })).await.expect_ok();
+
+    let document = alice.get(START).await.expect_ok();
+    let responses = document["responses"].as_object().unwrap();
+    assert_eq!(responses[&lock], json!([200, { "of": "alice" }]));
+    assert!(responses.len() >= 20, "{document}");
+    for (path, bundled) in responses.iter().filter(|(path, _)| !path.ends_with("/options")) {
+        let own = alice.get(path).await;
+        assert_eq!(*bundled, json!([own.status.as_u16(), own.json()]), "{path}");
+    }
+
+    let other = server.register("bob").await.get(START).await.expect_ok();
+    assert!(!other.to_string().contains("alice"), "{other}");
+    server.get(START).await.expect_error(401, "M_MISSING_TOKEN");
+}

@@ -39,6 +39,7 @@ const IN_CI = [
     "content-checks.mjs",
     "crisis.mjs",
     "crowds.mjs a busy server",
+    "crowds.mjs a sign-in",
     "device.mjs a device without free space",
     "directory.mjs",
     "drills.mjs",
@@ -132,6 +133,7 @@ const NOT_IN_CI = {
 const ALONE = [
     "announcements.mjs readers of announcements",
     "call",
+    "crowds.mjs a sign-in",
     "element-call.mjs",
     "large.mjs",
     "meetings.mjs",

@@ -12,6 +12,7 @@ mod outage;
 mod remote_data;
 mod router;
 mod serve;
+mod start_document;
 mod watch;
 
 use std::io::Write as _;

@@ -26,6 +26,7 @@ use tokio::sync::watch;
 use crate::connections::{AlertAdapter, SlidingSyncConnections};
 use crate::features::{self, Features};
 use crate::host_stats::HostStats;
+use crate::start_document;
 
 /// Creates the router of the API, and starts the features that need it.
 pub(crate) fn router(
@@ -81,7 +82,8 @@ pub(crate) fn router(
         alphorn_threepids::start::start(node, &app)?,
     ];
     alerts.connect(&app);
-    let routes = with_compression(config, routes.into_iter().fold(Router::new(), Router::merge));
+    let routes = start_document::add_route(routes.into_iter().fold(Router::new(), Router::merge), &app);
+    let routes = with_compression(config, routes);
     let routes = match members {
         Some(members) => alphorn_cluster::reject_when_fenced(routes, members.state()),
         None => routes,

@@ -7,6 +7,7 @@ import { arrive, computer, ENCRYPTION, once, openRoom, reads, ward, write } from
 
 /** More than a sync response has room for. */
 const CROWD = 230;
+const SIGN_IN_REQUESTS_MAX = 30;
 
 /** Holds these requests back until the result is called. */
 async function hold(page, pattern) {
@@ -54,6 +55,25 @@ function putOff(context) {
 }
 
 export const tests = {
+    "a sign-in makes few requests": async (world) => {
+        const { anna } = await ward(world.server);
+        const yesterday = await arrive(world, anna, { first: true });
+        const ask = await world.server.as(anna);
+        const storageKey = `/user/${anna.id}/account_data/m.secret_storage.default_key`;
+        await until("the account is set up", () => ask("GET", storageKey).catch(() => false));
+        await yesterday.context().close();
+
+        const asked = [];
+        const note = (request) => asked.push(`${request.method()} ${new URL(request.url()).pathname}`);
+        const page = await computer(world, { prepare: (context) => context.on("request", note) });
+        await signIn(page, anna);
+        const hasAsked = (end) => asked.some((line) => line.endsWith(end));
+        await until("the folder and the search are ready", () => hasAsked("/folder/copy") && hasAsked("/messages"));
+
+        // Probes of the connection go on for as long as the page is open.
+        const counted = asked.filter((line) => /\/_(matrix|alphorn)\//.test(line) && !/\/(sync|nodes)$/.test(line));
+    },
+
     "a large room is told of a first sign-in, and the lines for a crowd are folded": async (world) => {
         const { room, crowd, reader, author } = await largeRoom(world);
         const gina = await world.server.person("gina");

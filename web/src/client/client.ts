@@ -152,6 +152,8 @@ export class AlphornClient {
             cryptoCallbacks: secretKeys.callbacks,
             store: session.shared ? new sdk.MemoryStore() : createSyncStore(),
         } as sdk.ICreateClientOpts);
+        // A sync can carry its filter, which saves a request at each start.
+        this.sdk.getOrCreateFilter = async (_name, filter) => JSON.stringify(filter.getDefinition());
         setAuthorizer(
             session.refreshToken ? new TokenRefresher(session, (token) => this.sdk.setAccessToken(token)) : null,
         );
@@ -215,7 +217,8 @@ export class AlphornClient {
         ]);
         this.drafts = drafts;
         this.outbox = outbox;
-        if (!this.session.fresh) this.rooms.showCached(seen.rooms);
+        if (this.session.fresh) this.#readStartDocument();
+        else this.rooms.showCached(seen.rooms);
         this.spaces.showCached(seen.spaces);
         this.#roomListCache = new RoomListCache(
             vault,
@@ -224,6 +227,18 @@ export class AlphornClient {
             this.spaces,
             () => this.rooms.isComplete,
         );
+    }
+
+    /** What a person asks for, they get from the server. */
+    #readStartDocument(): void {
+        const start = this.continuity.session.getSnapshot()?.start;
+        start?.begin();
+
+        this.sdk.on(sdk.ClientEvent.AccountData, (event) =>
+            start?.noteAccountData(event.getType(), event.getContent()),
+        );
+        for (const input of ["pointerdown", "keydown"])
+            globalThis.addEventListener?.(input, () => start?.end(), { capture: true, once: true });
     }
 
     /** On a new device, lists the most recent rooms until the first sync. Returns false if it has listed none. */

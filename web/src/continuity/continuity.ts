@@ -22,6 +22,7 @@ import { type DeviceStorage, DeviceSpace } from "./deviceSpace.ts";
 import type { Runtime } from "./runtime.ts";
 import { type Readable, WritableStore } from "../model/store.ts";
 import { logged, logFailure } from "../model/failureLog.ts";
+import { StartDocument } from "./startDocument.ts";
 import { patientFetch } from "./busyServer.ts";
 
 export interface Platform {
@@ -128,6 +129,7 @@ export class SessionContinuity {
     readonly notice: NoticeStore;
     readonly history: History | null;
     readonly liveWriter: LiveWriter | null;
+    readonly start: StartDocument;
     readonly fetch: Fetch;
     readonly #parent: Continuity;
     readonly #platform: Platform;
@@ -164,7 +166,8 @@ export class SessionContinuity {
         });
         this.notice = new NoticeStore(runtime, parent.status, this.outbox);
         this.#files = platform.files && reading ? new FileCache(() => platform.files!.open(fileCacheName(name))) : null;
-        this.fetch = this.#createFetch(failover);
+        this.start = new StartDocument(failover);
+        this.fetch = this.#createFetch(this.start.fetch);
         this.#scheduleStorageCheck();
     }
 
@@ -193,6 +196,7 @@ export class SessionContinuity {
 
     close(): void {
         this.stopSending();
+        this.start.end();
         this.#closed = true;
         this.#platform.runtime.clearTimeout(this.#storageTimer);
         this.#database?.close();

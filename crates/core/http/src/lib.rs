@@ -8,6 +8,7 @@ mod app;
 mod appservice;
 mod auth;
 mod body;
+pub mod bundle;
 mod callers;
 mod client;
 mod config;

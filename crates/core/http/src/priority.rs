@@ -4,8 +4,15 @@ use alphorn_engine::Priority;
 use axum::extract::OriginalUri;
 use http::{Method, request::Parts};
 
-/// Returns the priority of a request. `None` for a sync, whose priority is that of what it delivers.
+use crate::bundle::Bundled;
+
+/// Returns the priority of a request. `None` for a sync, whose priority is that of what it delivers, and for a part of a
+/// bundle.
 pub(crate) fn of(parts: &Parts) -> Option<Priority> {
+    if parts.extensions.get::<Bundled>().is_some() {
+        return None;
+    }
+
     let uri = parts.extensions.get::<OriginalUri>().map_or(&parts.uri, |original| &original.0);
     of_route(&parts.method, uri.path())
 }

@@ -97,8 +97,10 @@ const RETRY_MS = 20_000;
 
 export class Security extends Store<SecurityView> {
     #reset!: IdentityReset;
-    readonly #scheduleUpdate = debounceOnce(() => void this.#update(), 100);
+    readonly #scheduleUpdate = debounceOnce(() => void this.#update("stored"), 100);
     #serverCompared = false;
+    /** The store is new, so what it has was queried a moment ago. */
+    #isFresh = false;
     #updates: Promise<void> = Promise.resolve();
     #identityFinished = false;
     /** The key backup is compared with the server once. */
@@ -133,7 +135,8 @@ export class Security extends Store<SecurityView> {
             shared ? soon() : void this.restoreKeyBackup(),
         );
         this.client.on(ClientEvent.AccountData, (event) => event.getType().startsWith("m.secret_storage") && soon());
-        if (fresh) void this.#update();
+        this.#isFresh = fresh === true;
+        if (fresh) void this.#update("stored");
     }
 
     refresh(): Promise<void> {
@@ -238,7 +241,7 @@ export class Security extends Store<SecurityView> {
             logFailure("keys were not fetched", error);
         }
         this.set({ ...this.getSnapshot(), restoring: null });
-        await this.#update();
+        await this.#update("stored");
         return fetched;
     }
 
@@ -311,31 +314,35 @@ export class Security extends Store<SecurityView> {
         return this.#unlockedBySignIn || (await this.#countOtherDevices(crypto, this.client.getSafeUserId())) === 0;
     }
 
-    /** Updates run one after the other, because one that runs while the identity is created would be wrong. */
-    #update(): Promise<void> {
-        this.#updates = this.#updates.then(() => this.#readState());
+    /**
+     * Updates run one after the other, because one that runs while the identity is created would be wrong. One that
+     * follows an event can use the stored keys, because the SDK queries them when a sync reports a change.
+     */
+    #update(keys: "stored" | "queried" = "queried"): Promise<void> {
+        this.#updates = this.#updates.then(() => this.#readState(keys));
         return this.#updates;
     }
 
-    async #readState(): Promise<void> {
+    async #readState(keys: "stored" | "queried"): Promise<void> {
         try {
             const crypto = this.#crypto();
             const me = this.client.getSafeUserId();
-            await crypto.userHasCrossSigningKeys(me, true);
+            const isStored = keys === "stored" && (await crypto.getCrossSigningStatus()).publicKeysOnDevice;
+            if (!isStored || !(this.#serverCompared || this.#isFresh)) await crypto.userHasCrossSigningKeys(me, true);
             this.#serverCompared ||= await this.#compareServer(crypto, me);
             if (!(await crypto.getCrossSigningStatus()).privateKeysCachedLocally.masterKey)
                 this.#unlockedBySignIn = await this.#keyring.unlock();
             await this.#compareKeyBackup(crypto);
             const look = (): Promise<DeviceVerificationStatus | null> =>
                 crypto.getDeviceVerificationStatus(me, this.client.getDeviceId()!);
-            let mine = await look();
-            if (mine && (await this.#finishIdentity(mine.crossSigningVerified && !this.#signatureLost)))
-                mine = await look();
             // The SDK learns of a new signature from a key query, and forgets it with the response to an earlier one.
-            if (!mine?.crossSigningVerified) {
-                await crypto.userHasCrossSigningKeys(me, true);
-                mine = await look();
-            }
+            const lookTwice = async (): Promise<DeviceVerificationStatus | null> => {
+                const status = await look();
+                return status?.crossSigningVerified ? status : crypto.userHasCrossSigningKeys(me, true).then(look);
+            };
+            let mine = await lookTwice();
+            if (mine && (await this.#finishIdentity(mine.crossSigningVerified && !this.#signatureLost)))
+                mine = await lookTwice();
             const verified = mine?.crossSigningVerified === true;
             const storage = await this.#ownRecoveryKey();
             const backup = await crypto.getKeyBackupInfo();

@@ -52,10 +52,9 @@ export class NewSignIns extends Store<readonly Device[]> {
         if (this.#confirmed) return;
         this.#confirmed = new Set();
         const { devices, synced } = this.client;
-        const load = (): void => void devices.load().catch(logged("newSignIns"));
-        watchOwnDevices(this.client.sdk, load);
+        watchOwnDevices(this.client.sdk, devices.loadSoon);
         // The list could not be loaded while the server did not answer.
-        synced.subscribe(() => devices.getSnapshot() === null && load());
+        synced.subscribe(() => devices.getSnapshot() === null && devices.loadSoon());
         void this.#readConfirmed().finally(() => {
             devices.subscribe(() => this.#update());
             this.client.security.subscribe(() => this.#update());

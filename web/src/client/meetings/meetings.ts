@@ -33,7 +33,9 @@ export class Meetings {
             if (membership === "invite" || before === "invite" || isMeetingRoom(room)) this.reload();
         });
         sdk.on(ClientEvent.Sync, (state, before) => {
-            if (state === SyncState.Syncing && before !== SyncState.Syncing) this.reload();
+            const isBack =
+                before !== SyncState.Syncing && (before !== SyncState.Prepared || this.hasFailed.getSnapshot());
+            if (state === SyncState.Syncing && isBack) this.reload();
         });
         setInterval(() => this.#isOutdated() && this.reload(), CHECK_INTERVAL_MS);
         this.reload();

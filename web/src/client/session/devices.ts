@@ -26,7 +26,7 @@ export interface Device {
 
 /** Null until the server has answered. */
 export class Devices extends Store<readonly Device[] | null> {
-    readonly #scheduleUpdate = debounceOnce(() => void this.load().catch(logged("devices")), 300);
+    readonly loadSoon = debounceOnce(() => void this.load().catch(logged("devices")), 300);
     #subscribed = false;
 
     constructor(
@@ -37,13 +37,13 @@ export class Devices extends Store<readonly Device[] | null> {
     }
 
     protected override onFirstSubscribe(): void {
-        this.#scheduleUpdate();
+        this.loadSoon();
         if (this.#subscribed) return;
         this.#subscribed = true;
         this.client.on(CryptoEvent.DevicesUpdated, (users) => {
-            if (users.includes(this.client.getSafeUserId())) this.#scheduleUpdate();
+            if (users.includes(this.client.getSafeUserId())) this.loadSoon();
         });
-        this.client.on(CryptoEvent.KeysChanged, () => this.#scheduleUpdate());
+        this.client.on(CryptoEvent.KeysChanged, () => this.loadSoon());
     }
 
     async load(): Promise<void> {

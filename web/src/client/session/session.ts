@@ -82,28 +82,6 @@ export async function requestJson(
     return { status: response.status, answer: (await response.json().catch(() => ({}))) as Record<string, unknown> };
 }
 
-async function requestOk(path: string, body?: unknown): Promise<Record<string, unknown>> {
-    const { status, answer } = await requestJson(path, body);
-    if (status >= 200 && status < 300) return answer;
-    throw failureOf(answer.errcode, answer.retry_after_ms);
-}
-
-export interface LoginOptions {
-    reachable: boolean;
-    password: boolean;
-}
-
-/** The sign-in methods that the server offers. */
-export async function fetchLoginOptions(): Promise<LoginOptions> {
-    try {
-        const { flows } = (await requestOk("/_matrix/client/v3/login")) as { flows?: { type?: string }[] };
-        const types = new Set((flows ?? []).map((flow) => flow.type));
-        return { reachable: true, password: types.has("m.login.password") };
-    } catch (error) {
-        return { reachable: toFailure(error).kind !== "offline", password: true };
-    }
-}
-
 export interface Credentials {
     user: string;
     password: string;

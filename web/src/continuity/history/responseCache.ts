@@ -9,8 +9,6 @@ const CACHEABLE: readonly { method: string; path: RegExp }[] = [
     { method: "GET", path: /^\/_matrix\/client\/versions$/ },
     { method: "GET", path: /^\/_matrix\/client\/v3\/pushrules\/$/ },
     { method: "GET", path: /^\/_matrix\/client\/v3\/capabilities$/ },
-    { method: "GET", path: /^\/_matrix\/client\/v3\/user\/[^/]+\/filter\/[^/]+$/ },
-    { method: "POST", path: /^\/_matrix\/client\/v3\/user\/[^/]+\/filter$/ },
     { method: "GET", path: /^\/_matrix\/client\/v3\/account\/whoami$/ },
     { method: "GET", path: /^\/_matrix\/client\/v3\/rooms\/[^/]+\/members$/ },
     { method: "GET", path: /^\/_matrix\/client\/v3\/profile\/[^/]+$/ },

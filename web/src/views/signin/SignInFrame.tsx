@@ -1,10 +1,11 @@
 /** The layout of all sign-in pages. */
 import { CircleCheck, Unplug } from "lucide-react";
 import { useEffect, useState, type FormEvent, type ReactNode, type Ref } from "react";
-import { fetchLoginOptions, type LoginOptions } from "../../client/session/session.ts";
+import { toFailure } from "../../client/failures.ts";
 import { isSharedComputer } from "../../client/session/sharedComputer.ts";
 import { Logo } from "../../design/Logo.tsx";
 import { Announcement } from "../shell/Announcement.tsx";
+import { organisation } from "../shell/organisationStore.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { ContourMap } from "./ContourMap.tsx";
 import { LanguageChoice } from "./LanguageChoice.tsx";
@@ -18,10 +19,13 @@ export function SignInFrame({
     children: ReactNode;
 }) {
     const t = useTranslation();
-    const [offer, setOffer] = useState<LoginOptions | null>(null);
+    const [isReachable, setReachable] = useState<boolean | null>(null);
     useEffect(() => {
         document.title = "Alphorn";
-        void fetchLoginOptions().then(setOffer);
+        organisation.store().then(
+            () => setReachable(true),
+            (error: unknown) => setReachable(toFailure(error).kind !== "offline"),
+        );
     }, []);
     return (
         <main className="si">
@@ -34,7 +38,7 @@ export function SignInFrame({
                     {children}
                     <Announcement />
                 </div>
-                <Foot offer={offer} />
+                <Foot isReachable={isReachable} />
             </form>
             <aside>
                 <ContourMap />
@@ -67,9 +71,9 @@ export function SharedChoice({
     );
 }
 
-function Foot({ offer }: { offer: LoginOptions | null }) {
+function Foot({ isReachable }: { isReachable: boolean | null }) {
     const t = useTranslation();
-    const reachable = offer?.reachable ?? true;
+    const reachable = isReachable ?? true;
     return (
         <div className="row sm muted foot">
             <span className={reachable ? "ct ok row" : "ct urgent row"} role="status">
@@ -79,7 +83,7 @@ function Foot({ offer }: { offer: LoginOptions | null }) {
                     <Unplug className="i s" aria-hidden="true" />
                 )}
             </span>
-            {offer && t(reachable ? "signin.reachable" : "signin.unreachable")}
+            {isReachable !== null && t(reachable ? "signin.reachable" : "signin.unreachable")}
             <LanguageChoice />
         </div>
     );

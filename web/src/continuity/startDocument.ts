@@ -1,0 +1,93 @@
+/**
+ * After a sign-in, many parts of the client read small things, some of them repeatedly. The server's start document has
+ * them all, and this answers from it while it can be trusted (docs/decisions/0171-a-sign-in-asks-once.md).
+ */
+import { logged } from "../model/failureLog.ts";
+import type { Fetch } from "./failover.ts";
+
+const LIFETIME_MS = 20_000;
+
+/** The client learns of changes from a sync, and then asks again. So these count only until the first one. */
+const FOLLOWED = /\/(joined_rooms|profile\/[^/]+|pushrules\/|dehydrated_device|approvals\/inbox|content-rules)$/;
+const STEADY =
+    /\/(versions|capabilities|turnServer|officers|configuration|transports|compliance\/(classes|me)|organisation|sign-in\/options|room_keys\/version(\/[^/]+)?|account_data\/[^/]+)$/;
+
+/** Every sign-in sends these, and they change nothing in the document. */
+const HARMLESS = /\/(sync|keys\/(query|upload|claim|signatures\/upload)|events|folder\/copy|receipt\/.+)$/;
+const BACKUP_VERSION = "/_matrix/client/v3/room_keys/version";
+
+type Responses = Record<string, [status: number, body: unknown] | undefined>;
+
+export class StartDocument {
+    #responses: Promise<Responses> | null = null;
+    #expiresAt = Infinity;
+    #isOver = true;
+    #hasSynced = false;
+    readonly #outdated = new Set<string>();
+    /** What syncs have said, as JSON by type. */
+    readonly #accountData = new Map<string, string>();
+
+    constructor(private readonly next: Fetch) {}
+
+    /** Call this before the first request of a new device. */
+    begin(): void {
+        this.#isOver = false;
+    }
+
+    end(): void {
+        this.#isOver = true;
+        this.#responses = null;
+    }
+
+    noteAccountData(type: string, content: object): void {
+        if (!this.#isOver) this.#accountData.set(type, JSON.stringify(content));
+    }
+
+    readonly fetch: Fetch = async (input, init = {}) => {
+        if (performance.now() > this.#expiresAt) this.end();
+        if (this.#isOver) return this.next(input, init);
+
+        const url = new URL(input);
+        const isRead = (init.method ?? "GET") === "GET";
+        if (!isRead) this.#noteWrite(url.pathname);
+
+        const response = (isRead && (await this.#find(url, init))) || (await this.next(input, init));
+        this.#hasSynced ||= url.pathname.endsWith("/v3/sync");
+        return response;
+    };
+
+    #noteWrite(path: string): void {
+        if (path.includes("/account_data/")) this.#outdated.add(path);
+        else if (path.includes("/room_keys/")) this.#outdated.add(BACKUP_VERSION);
+        else if (!HARMLESS.test(path)) this.end();
+    }
+
+    async #find(url: URL, { headers }: RequestInit): Promise<Response | null> {
+        const path = url.pathname;
+        const subject = path.startsWith(BACKUP_VERSION) ? BACKUP_VERSION : path;
+        const mayBeThere = (): boolean =>
+            !this.#isOver &&
+            !this.#outdated.has(subject) &&
+            (STEADY.test(path) || (FOLLOWED.test(path) && !this.#hasSynced));
+        if (url.search || !mayBeThere() || !new Headers(headers).has("Authorization")) return null;
+
+        this.#responses ??= this.#load(url, headers).catch(logged("startDocument", {}));
+        const [status, body] = (await this.#responses)[path] ?? [];
+
+        // Another device may be creating a key backup, which must not be replaced.
+        if (!status || !mayBeThere() || (subject === BACKUP_VERSION && status !== 200)) return null;
+
+        const synced = this.#accountData.get(path.split("/account_data/")[1] ?? "");
+        if (synced === undefined || synced === JSON.stringify(body)) return Response.json(body, { status });
+
+        this.end();
+        return null;
+    }
+
+    async #load(url: URL, headers: HeadersInit | undefined): Promise<Responses> {
+        const response = await this.next(new URL("/_alphorn/v1/start", url), { headers, cache: "no-store" });
+
+        this.#expiresAt = performance.now() + LIFETIME_MS;
+        return (response.ok && (await response.json()).responses) || {};
+    }
+}
