@@ -72,6 +72,7 @@ export const tests = {
 
         // Probes of the connection go on for as long as the page is open.
         const counted = asked.filter((line) => /\/_(matrix|alphorn)\//.test(line) && !/\/(sync|nodes)$/.test(line));
+        assert.ok(counted.length <= SIGN_IN_REQUESTS_MAX, `${counted.length} requests:\n${counted.join("\n")}`);
     },
 
     "a large room is told of a first sign-in, and the lines for a crowd are folded": async (world) => {
