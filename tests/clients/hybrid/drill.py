@@ -129,7 +129,7 @@ class Drill:
 
     def promote(self):
         group = self.group
-        until("the standby site has all records", lambda: ", 0 records behind" in group.hospital.doctor())
+        until("the standby site has all records", group.standby_has_caught_up)
         group.hospital.stop(signal.SIGKILL)
         set_cuts(self.machines, [{group.hospital, other} for other in self.machines[1:]])
         group.standby.run("cluster promote --other-site-is-gone")

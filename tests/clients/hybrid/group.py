@@ -63,6 +63,11 @@ class Site(Machine):
         for words in ("cluster log-server", "serve"):
             self.processes[words] = spawn(self.command(words), f"{self.disk} {words}.log", env=self.environment)
 
+    def last_record(self):
+        """Returns 0 while the machine has no log."""
+        found = re.search(r'"last": ?(\d+)', self.run("cluster status --json", check=False))
+        return int(found[1]) if found else 0
+
     def doctor(self):
         return self.run("doctor", check=False)
 
@@ -126,7 +131,11 @@ class Group:
 
         self.type(self.standby, printed_command(self.type(self.hospital, f"cluster token --standby rented --at {self.standby.address}")))
         self.standby.start_standby()
-        until("the standby site has all data", lambda: Device(self.standby).responds("/readable"))
+        until("the standby site has all data", self.standby_has_caught_up)
+
+    def standby_has_caught_up(self):
+        written = self.hospital.last_record()
+        return self.standby.last_record() >= written > 0 and Device(self.standby).responds("/readable")
 
     def add_edge(self):
         self.edge_command = printed_command(self.type(self.hospital, f"edge add {self.edge.address}"))

@@ -188,14 +188,18 @@ pub(crate) async fn nodes(config: &Config) -> Option<Vec<NodeStatus>> {
 /// The newest announcement of a site describes it.
 fn from_nodes(mut nodes: Vec<NodeStatus>) -> Vec<StandbySite> {
     let own = nodes.iter().find(|node| node.here).map(|node| node.site.clone());
+    let active = nodes.iter().filter(|node| node.standby.is_none()).map(|node| (node.epoch, node.applied));
+    let (epoch, written) = active.max().unwrap_or_default();
     nodes.sort_by_key(|node| std::cmp::Reverse(node.heard_ms_ago));
     let newest: BTreeMap<_, _> = nodes.into_iter().map(|node| (node.site.clone(), node)).collect();
     let site = |node: NodeStatus| {
         let standby = node.standby?;
+        // A mirror that has not received anything yet does not know how long the log is, and reports no lag.
+        let unseen = if node.applied == 0 && node.epoch == epoch { written } else { 0 };
         Some(StandbySite {
             site: domain(&node.site).to_owned(),
             here: own.as_ref() == Some(&node.site),
-            lag: standby.lag,
+            lag: standby.lag.max(unseen),
             heard_s_ago: standby.heard_s_ago.map(|seconds| seconds + node.heard_ms_ago / 1000),
         })
     };
@@ -229,6 +233,13 @@ mod tests {
         let sites = from_nodes(vec![node("", 0, None), node("seeburg", 90_000, Some(0))]);
         assert_eq!(sites[0].describe(), "seeburg, 0 records behind; last contact 91 s ago");
         assert_eq!((sites[0].here, sites[0].finding().grade), (false, Grade::Warning));
+    }
+
+    #[test]
+    fn a_site_that_has_received_nothing_lacks_the_whole_log() {
+        let active = NodeStatus { applied: 40, ..node("", 0, None) };
+        let sites = from_nodes(vec![active, node("seeburg", 1_000, Some(0))]);
+        assert!(sites[0].describe().starts_with("seeburg, 40 records behind"), "{sites:?}");
     }
 
     #[test]

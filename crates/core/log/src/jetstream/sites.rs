@@ -197,6 +197,12 @@ impl Cluster {
                  fetches a snapshot, or run this command on a node that serves reads"
             )));
         }
+        if source.is_none() && mirror.state.last_sequence == 0 {
+            return Err(cluster_error(
+                "this site has not received any record from the other site, so a promotion would start with nothing: \
+                 bring the other site back, or restore a backup",
+            ));
+        }
         let source_first = match source {
             Some(source) => source.info(self.client()).await.map_or(0, |log| log.state.first_sequence),
             None => 0,
