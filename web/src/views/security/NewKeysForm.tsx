@@ -9,6 +9,7 @@ import { toasts } from "../../design/Toasts.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { PASSPHRASE_MIN, type LockView } from "../../model/keyStatus.ts";
 import { useClient } from "../ClientContext.ts";
+import { useServerData, wholeClient } from "../data/useServerData.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { PasswordField } from "../PasswordField.tsx";
 import { useAsyncAction } from "../useAsyncAction.ts";
@@ -28,7 +29,15 @@ function secretToStartOver({ newLock, temporaryPassword }: LockView, isShared?: 
     return newLock === "passphrase" && isShared ? newLock : null;
 }
 
-export function NewKeysForm({ startsOver, current, onDone }: Props): ReactNode {
+/** What the form asks for depends on the account's locks, which are unknown for a moment after the page has loaded. */
+export function NewKeysForm(props: Props): ReactNode {
+    const { known } = useStore(useClient().keyring.unlocking);
+    const { error } = useServerData(wholeClient, ["locks"], async ({ keyring }) => known || keyring.unlocking.update());
+
+    return known ? <Form {...props} /> : <ErrorLine error={error} />;
+}
+
+function Form({ startsOver, current, onDone }: Props): ReactNode {
     const t = useTranslation();
     const client = useClient();
     const { backup, canDecryptBackup } = useStore(client.security);
