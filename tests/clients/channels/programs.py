@@ -130,8 +130,11 @@ class Kannel:
 
     def text_at(self, number):
         """What a phone has received, with the parts of long messages joined."""
+        # The fake SMSC reports each further line of a plain text as a message without numbers.
+        received = re.sub(r">\n[^\n]*Got message \d+: <(?!\S+ \+?\d+ (?:text|udh|ucs-2|data|dlr-mask) )", "\n", log("phones"))
+
         data, is_unicode = b"", False
-        for kind, rest in re.findall(rf"Got message \d+: <\S+ {re.escape(number)} (\S+) (.*?)>\n", log("phones"), re.DOTALL):
+        for kind, rest in re.findall(rf"Got message \d+: <\S+ {re.escape(number)} (\S+) (.*?)>\n", received, re.DOTALL):
             if kind == "udh":
                 _, kind, rest = rest.split(" ", 2)
             part = rest.encode() if kind == "text" else unquote_to_bytes(rest.replace("+", " "))

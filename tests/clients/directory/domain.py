@@ -50,7 +50,8 @@ class Domain:
             "--domain=EXAMPLE", "--host-name=dc1", "--server-role=dc", "--dns-backend=NONE", f"--adminpass={PASSWORD}",
             *(f"--option={key}={value}" for key, value in options.items()),
         )
-        serve(["samba", "--foreground", "--no-process-group", "--model=single", "-s", self.config], folder / "output.log", 636)
+        command = ["samba", "--foreground", "--no-process-group", "--model=single", "-s", self.config]
+        self.process = serve(command, folder / "output.log", 636)
 
         self.modify(f"dn: {SERVICES}\nchangetype: add\nobjectClass: organizationalUnit\n")
         self.add_user(READER, "alphorn")
