@@ -3,7 +3,7 @@ import { CircleCheck, Globe, Smartphone } from "lucide-react";
 import { useCallback, useState } from "react";
 import { Failure } from "../../client/failures.ts";
 import { confirmPassword } from "../../client/keyring/passwords.ts";
-import { baseUrl, networkFetch } from "../../client/network.ts";
+import { usesOwnAuthority } from "../../client/ownAuthority.ts";
 import { fetchSignInOptions } from "../../client/session/signInOptions.ts";
 import { Button } from "../../design/Button.tsx";
 import { useStore } from "../../design/useStore.ts";
@@ -30,14 +30,11 @@ interface Reach {
 const LOOPBACK = /^https?:\/\/(localhost|127\.[\d.]+|\[::1\])(:|$)/;
 
 async function fetchReach(): Promise<Reach> {
-    const [options, authority] = await Promise.all([
-        fetchSignInOptions(),
-        networkFetch(`${baseUrl()}/_alphorn/v1/ca.crt`, { method: "HEAD" }),
-    ]);
+    const options = await fetchSignInOptions();
     if (!options) throw new Failure("offline");
 
     const origin = options.origins[0] ?? null;
-    return { origin, hasOwnCertificate: authority.ok && (origin ?? location.origin).startsWith("https:") };
+    return { origin, hasOwnCertificate: await usesOwnAuthority(origin ?? location.origin) };
 }
 
 export function PhoneSection() {

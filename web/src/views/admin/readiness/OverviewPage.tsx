@@ -6,6 +6,7 @@ import { auditName } from "../../../model/admin/audit.ts";
 import { formatBytes, formatCount, formatDateTime } from "../../../model/admin/format.ts";
 import { isDiskNearlyFull } from "../../../model/admin/serverHealth.ts";
 import { useInboxStore } from "../../data/useAlerts.ts";
+import { usesOwnAuthority } from "../../../client/ownAuthority.ts";
 import { useClient } from "../../ClientContext.ts";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { errorMessage } from "../../errorMessage.ts";
@@ -59,7 +60,19 @@ export function OverviewPage() {
                     texts.loadNamespace("alerts"),
                 ],
             );
-            return { findings, readiness, coverage, backups, nodes, storage, settings, reports, acts: acts.entries };
+            const warnsNewcomers = readiness.could_be_let_in > 0 && (await usesOwnAuthority(location.origin));
+            return {
+                warnsNewcomers,
+                findings,
+                readiness,
+                coverage,
+                backups,
+                nodes,
+                storage,
+                settings,
+                reports,
+                acts: acts.entries,
+            };
         },
         REFRESH_MS,
     );
@@ -74,7 +87,7 @@ export function OverviewPage() {
     const { readiness, nodes, storage, acts } = seen;
     const reload = (): void => void load();
     const lines = [
-        ...alertLines(readiness, t, language, reload),
+        ...alertLines({ ...readiness, warnsNewcomers: seen.warnsNewcomers }, t, language, reload),
         folderLine(seen.coverage, t),
         ...serverLines(seen, t, language, reload),
     ];

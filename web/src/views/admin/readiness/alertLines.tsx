@@ -23,7 +23,12 @@ const ALL_ROLES = {
     auditor: false,
 } satisfies Schemas["Roles"];
 
-export function alertLines(found: Readiness, t: Translate, language: Language, reload: () => void): LineProps[] {
+export function alertLines(
+    found: Readiness & { warnsNewcomers: boolean },
+    t: Translate,
+    language: Language,
+    reload: () => void,
+): LineProps[] {
     const has = (gap: Schemas["Gap"]): boolean => found.gaps.includes(gap);
     const state = (...gaps: Schemas["Gap"][]): LineProps["state"] => (gaps.some(has) ? "gap" : "ready");
     const share = (count: number) => ({
@@ -56,6 +61,7 @@ export function alertLines(found: Readiness, t: Translate, language: Language, r
                   text: [
                       t("adminReadiness.signedInText"),
                       found.could_be_let_in ? t("adminReadiness.couldBeLetIn", { count: found.could_be_let_in }) : "",
+                      found.warnsNewcomers ? t("adminReadiness.newcomersWarned") : "",
                   ]
                       .join(" ")
                       .trim(),

@@ -129,7 +129,10 @@ export const topics: StaffTopics = {
                 phone: "Legen Sie Alphorn über das Menü des Browsers auf den Startbildschirm, auf dem iPhone über das Teilen-Menü.",
             },
         ],
-        notes: ["Klappt die Anmeldung nicht, hilft {signin.forgot} weiter."],
+        notes: [
+            "Klappt die Anmeldung nicht, hilft {signin.forgot} weiter.",
+            "Bei einem Ausfall erhalten Sie vielleicht eine SMS mit einem Link. Öffnen Sie ihn innerhalb von zehn Minuten im genannten WLAN und geben Sie Ihren Benutzernamen oder Ihre geschäftliche E-Mail-Adresse ein. Bleiben Sie danach angemeldet: Der Link funktioniert nur einmal.",
+        ],
     },
     "shared-computer": {
         title: "Einen Computer gemeinsam nutzen",

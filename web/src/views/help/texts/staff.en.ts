@@ -124,7 +124,10 @@ export const topics: StaffTopics = {
                 phone: "Add Alphorn to your home screen from the browser’s menu, or from the share menu on an iPhone.",
             },
         ],
-        notes: ["If you can’t get in, {signin.forgot} shows you what to do."],
+        notes: [
+            "If you can’t get in, {signin.forgot} shows you what to do.",
+            "During an outage, you may get a text message with a link. Open it within ten minutes, on the Wi-Fi that it names, and enter your username or work e-mail address. Then stay signed in: the link works only once.",
+        ],
     },
     "shared-computer": {
         title: "Use a shared computer",

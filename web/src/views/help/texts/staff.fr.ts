@@ -128,7 +128,10 @@ export const topics: StaffTopics = {
                 phone: "Ajoutez Alphorn à l’écran d’accueil depuis le menu du navigateur, ou le menu de partage sur iPhone.",
             },
         ],
-        notes: ["Si vous n’y arrivez pas, {signin.forgot} vous indique la marche à suivre."],
+        notes: [
+            "Si vous n’y arrivez pas, {signin.forgot} vous indique la marche à suivre.",
+            "En cas de panne, vous pouvez recevoir un SMS avec un lien. Ouvrez-le dans les dix minutes, sur le Wi-Fi indiqué, puis saisissez votre nom d’utilisateur ou votre adresse e-mail professionnelle. Ne vous déconnectez pas ensuite : le lien ne fonctionne qu’une fois.",
+        ],
     },
     "shared-computer": {
         title: "Utiliser un ordinateur partagé",

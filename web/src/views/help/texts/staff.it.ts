@@ -125,7 +125,10 @@ export const topics: StaffTopics = {
                 phone: "Aggiungi Alphorn alla schermata Home dal menu del browser, o dal menu di condivisione su iPhone.",
             },
         ],
-        notes: ["Se non riesci ad accedere, {signin.forgot} ti spiega come fare."],
+        notes: [
+            "Se non riesci ad accedere, {signin.forgot} ti spiega come fare.",
+            "In caso di guasto potresti ricevere un SMS con un link. Aprilo entro dieci minuti, sulla rete Wi-Fi indicata, e inserisci il nome utente o l’indirizzo e-mail di lavoro. Poi non uscire dall’account: il link funziona una sola volta.",
+        ],
     },
     "shared-computer": {
         title: "Usare un computer condiviso",
