@@ -42,10 +42,11 @@ pub(super) struct Person {
     pub(super) is_maintaining_keys: Cell<bool>,
     pub(super) keys_to_back_up: Cell<usize>,
     pub(super) backed_up_keys: Cell<usize>,
-    /// The last event of each room that the person is about to read, has read, and has marked as fully read.
+    /// The last event of each room that the person is about to read, and has read.
     pub(super) to_read: RefCell<HashMap<usize, String>>,
-    pub(super) to_mark: RefCell<HashMap<usize, String>>,
     pub(super) read_up_to: RefCell<HashMap<usize, String>>,
+    /// When the last read mark of each room was sent.
+    pub(super) marked_at: RefCell<HashMap<usize, Instant>>,
 }
 
 impl Person {
@@ -66,7 +67,7 @@ impl Person {
             keys_to_back_up: Cell::default(),
             backed_up_keys: Cell::default(),
             to_read: RefCell::default(),
-            to_mark: RefCell::default(),
+            marked_at: RefCell::default(),
             read_up_to: RefCell::default(),
         }
     }

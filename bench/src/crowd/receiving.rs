@@ -10,7 +10,7 @@ use alphorn_tests::user::new_transaction_id;
 use anyhow::Result;
 use serde::Deserialize;
 use serde_json::{Map, json};
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, sleep_until};
 
 use super::keys::{self, ONE_TIME_KEYS};
 use super::organisation::{OFFICER, RoomKind};
@@ -26,8 +26,8 @@ const TEAM_READING_TIME: Duration = Duration::from_secs(3);
 const READING_TIME: Duration = Duration::from_secs(60);
 const ANSWERING_TIME: Duration = Duration::from_secs(20);
 
-/// The web client moves the marker `m.fully_read` this long after a receipt.
-const MARKER_DELAY: Duration = Duration::from_secs(30);
+/// The web client sends a read mark in a group at most this often.
+const RECEIPT_PAUSE: Duration = Duration::from_secs(3);
 
 /// Within this time, a client backs up new keys.
 const BACKUP_TIME: Duration = Duration::from_secs(10);
@@ -105,23 +105,23 @@ impl Person {
         }
     }
 
-    async fn read(&self, world: &Rc<World>, number: usize, file: Option<String>) -> Result<()> {
+    async fn read(&self, world: &World, number: usize, file: Option<String>) -> Result<()> {
         let room = &world.rooms[number];
         pause_up_to(if room.kind == RoomKind::Team { TEAM_READING_TIME } else { READING_TIME }).await;
+        let marked_at = self.marked_at.borrow().get(&number).copied();
+        if let Some(marked_at) = marked_at {
+            sleep_until(marked_at + RECEIPT_PAUSE).await;
+        }
         let _turn = self.chores.lock().await;
         let event = self.to_read.borrow_mut().remove(&number).unwrap_or_default();
 
         let started = Instant::now();
-        self.connection
-            .post(
-                &format!("rooms/{}/receipt/m.read/{}", room.id, segment(&event)),
-                json!({ "thread_id": "main" }),
-            )
-            .await?;
+        self.marked_at.borrow_mut().insert(number, started);
+        let markers = json!({ "m.fully_read": event, "m.read.private": event });
+        let body = json!({ "thread_id": "main", "io.alphorn.markers": markers });
+        self.connection.post(&format!("rooms/{}/receipt/m.read/{}", room.id, segment(&event)), body).await?;
         world.read_marks.borrow_mut().add(started.elapsed());
-        if self.to_mark.borrow_mut().insert(number, event.clone()).is_none() {
-            world.spawn(self.index, async move |world, person| person.mark_fully_read(world, number).await);
-        }
+        self.read_up_to.borrow_mut().insert(number, event.clone());
 
         if let Some(file) = file {
             self.connection.fetch(&file).await?;
@@ -133,18 +133,6 @@ impl Person {
                 .put(&format!("rooms/{}/send/m.reaction/{}", room.id, new_transaction_id()), reaction)
                 .await?;
         }
-        Ok(())
-    }
-
-    async fn mark_fully_read(&self, world: &World, room: usize) -> Result<()> {
-        sleep(MARKER_DELAY).await;
-        let _turn = self.chores.lock().await;
-        let event = self.to_mark.borrow_mut().remove(&room).unwrap_or_default();
-
-        self.connection
-            .post(&format!("rooms/{}/read_markers", world.rooms[room].id), json!({ "m.fully_read": event }))
-            .await?;
-        self.read_up_to.borrow_mut().insert(room, event);
         Ok(())
     }
 

@@ -27,49 +27,29 @@ const PROBE_INTERVAL_MAX: Duration = Duration::from_secs(5);
 const NODE_LIST_AGE_MAX: Duration = Duration::from_secs(30);
 
 /// How often it queries its own keys while it signs in.
-const OWN_KEY_QUERIES: usize = 11;
+const OWN_KEY_QUERIES: usize = 6;
 
-/// What it reads before the sign-in and after it, and how often. Its own files are left out.
-const READS_BEFORE: &[(usize, &str)] = &[
-    (5, "/_alphorn/v1/organisation"),
-    (5, "/_alphorn/v1/sign-in/options"),
-    (1, "/_matrix/client/versions"),
-    (1, "login"),
+/// What it reads before the sign-in and after it. Its own files are left out.
+const READS_BEFORE: &[&str] =
+    &["/_alphorn/v1/nodes", "/_alphorn/v1/organisation", "/_alphorn/v1/sign-in/options"];
+const READS_AFTER: &[&str] = &[
+    "/_alphorn/v1/start",
+    "/_alphorn/v1/compliance/content-rules",
+    "/_alphorn/v1/alerts/inbox",
+    "/_alphorn/v1/meetings",
+    "devices",
+    "devices",
+    "room_keys/keys?version=1",
 ];
-const READS_AFTER: &[(usize, &str)] = &[
-    (6, "room_keys/version"),
-    (1, "room_keys/version/1"),
-    (1, "room_keys/keys?version=1"),
-    (3, "user/{user}/account_data/io.alphorn.keyring.password"),
-    (3, "user/{user}/account_data/io.alphorn.keyring.passkeys"),
-    (2, "user/{user}/account_data/io.alphorn.keyring.secrets"),
-    (2, "user/{user}/account_data/io.alphorn.keyring.consents"),
-    (1, "user/{user}/account_data/io.alphorn.keyring.missing"),
-    (1, "user/{user}/account_data/io.alphorn.keyring.devices"),
-    (1, "user/{user}/account_data/io.alphorn.keyring.storage_key"),
-    (2, "user/{user}/account_data/m.secret_storage.default_key"),
-    (1, "joined_rooms"),
-    (1, "pushrules/"),
-    (3, "capabilities"),
-    (2, "profile/{user}"),
-    (5, "devices"),
-    (1, "voip/turnServer"),
-    (1, "/_matrix/client/v1/media/config"),
-    (1, "/_matrix/client/unstable/org.matrix.msc4143/rtc/transports"),
-    (2, "/_matrix/client/unstable/org.matrix.msc4140/delayed_events"),
-    (1, "/_matrix/client/unstable/org.matrix.msc1763/retention/configuration"),
-    (2, "/_matrix/client/unstable/io.alphorn.recovery/officers"),
-    (2, "/_alphorn/v1/compliance/me"),
-    (2, "/_alphorn/v1/compliance/classes"),
-    (2, "/_alphorn/v1/compliance/content-rules"),
-    (1, "/_alphorn/v1/approvals/inbox"),
-    (2, "/_alphorn/v1/alerts/inbox"),
-    (2, "/_alphorn/v1/meetings"),
-];
+
+/// What it reads when it opens its first room.
+const READS_OF_ROOM: &[&str] =
+    &["/_matrix/client/v1/media/config", "/_matrix/client/unstable/org.matrix.msc4140/delayed_events"];
 
 #[derive(Deserialize)]
-struct PageOfPeople {
-    next_batch: Option<String>,
+struct ChangedPeople {
+    known: String,
+    complete: bool,
 }
 
 impl Person {
@@ -96,12 +76,12 @@ impl Person {
         let folder = self.connection.get("/_alphorn/v1/alerts/folder").await?;
         self.connection.fetch("/_alphorn/v1/alerts/incidents").await?;
 
-        let mut next_batch = Some(String::new());
-        while let Some(from) = next_batch {
-            let path = format!("/_alphorn/v1/people?from={}", segment(&from));
+        let mut list = ChangedPeople { known: String::new(), complete: false };
+        while !list.complete {
+            let path = format!("/_alphorn/v1/people/changes?known={}", list.known);
             let response = self.connection.send(Method::GET, &path, Bytes::new()).await?;
             ensure!(response.status == StatusCode::OK, "the list of people: {}", response.summary());
-            next_batch = serde_json::from_slice::<PageOfPeople>(&response.bytes)?.next_batch;
+            list = serde_json::from_slice(&response.bytes)?;
         }
 
         let copy = json!({ "version": folder["version"] });
@@ -129,9 +109,9 @@ impl Person {
         }
     }
 
-    async fn read_all(&self, paths: &[(usize, &str)]) -> Result<()> {
-        for path in paths.iter().flat_map(|(times, path)| std::iter::repeat_n(path, *times)) {
-            self.connection.fetch(&path.replace("{user}", &self.user)).await?;
+    async fn read_all(&self, paths: &[&str]) -> Result<()> {
+        for path in paths {
+            self.connection.fetch(path).await?;
         }
         Ok(())
     }
@@ -155,9 +135,11 @@ impl Person {
 
     async fn publish_device(&self) -> Result<()> {
         let device = self.device.borrow().clone();
-        let upload = keys::device(&self.user, &device);
+        let mut upload = keys::device(&self.user, &device);
+        let fallback = upload.as_object_mut().and_then(|fields| fields.remove("fallback_keys"));
         let signed = self.signing_key.sign(&self.user, upload["device_keys"].clone());
         self.connection.post("keys/upload", upload).await?;
+        self.connection.post("keys/upload", json!({ "fallback_keys": fallback })).await?;
         for _ in 0..OWN_KEY_QUERIES {
             self.query_keys(vec![self.user.clone()]).await?;
         }
@@ -177,7 +159,12 @@ impl Person {
             let page = self.connection.post(&path, request).await?;
             let keys = page["events"].as_array().map_or(0, Vec::len);
             if keys == 0 {
-                return Ok(());
+                // The client looks again once the device is verified.
+                return self
+                    .connection
+                    .post(&path, json!({ "next_batch": page["next_batch"] }))
+                    .await
+                    .map(drop);
             }
             self.back_up_soon(world, keys);
             request = json!({ "next_batch": page["next_batch"] });
@@ -193,6 +180,7 @@ impl Person {
                 .await?;
         }
 
+        self.read_all(READS_OF_ROOM).await?;
         let team = &world.rooms[world.room_of(self.index, RoomKind::Team)];
         self.connection.fetch(&format!("rooms/{}/members?not_membership=leave", team.id)).await?;
         self.query_keys(team.members.clone().map(user_id).collect()).await

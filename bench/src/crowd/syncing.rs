@@ -98,8 +98,6 @@ impl Person {
             // The web client shows its first list of rooms from one sliding sync.
             let [_, mut list] = self.sliding_requests(world);
             self.poll_sliding(world, &mut list, &mut None).await?;
-
-            self.connection.post(&format!("user/{}/filter", self.user), filter(TIMELINE_LIMIT)).await?;
             vec![Poll::Classic { since: None }]
         };
 
