@@ -18,7 +18,7 @@ async function namesOf(members: Member[], elsewhere: Member[] = []): Promise<str
         user_id,
         profile: { displayname, "io.alphorn.department": department },
     }));
-    vi.mocked(request).mockResolvedValue({ people });
+    vi.mocked(request).mockResolvedValue({ parts: { 0: people }, known: "", complete: true });
 
     const sdk = createClient({ baseUrl: "http://127.0.0.1:9", userId: ME[0] });
     const room = new Room("!ward", sdk, ME[0]);

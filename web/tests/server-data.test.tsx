@@ -3,12 +3,18 @@ import { readdirSync, readFileSync } from "node:fs";
 import { act } from "react";
 import { beforeEach, expect, test } from "vitest";
 import { failureLines, logFailure } from "../src/model/failureLog.ts";
-import { reloadAll, useServerData, wholeClient } from "../src/views/data/useServerData.ts";
+import { reloadAll, useServerData, wholeClient, type ServerData } from "../src/views/data/useServerData.ts";
 import { render } from "./render.tsx";
 
 const answers: ((value: string) => void)[] = [];
 const View = ({ id }: { id: string }) =>
     useServerData(wholeClient, ["person", id], () => new Promise<string>((resolve) => answers.push(resolve))).value;
+
+let data: ServerData<string>;
+function Editor() {
+    data = useServerData(wholeClient, ["note"], () => new Promise<string>((resolve) => answers.push(resolve)));
+    return data.value;
+}
 
 beforeEach(() => void answers.splice(0));
 
@@ -35,6 +41,20 @@ test("views with one key ask once, and the next device sees nothing of it", asyn
 
     const next = await render(<View id="carla" />, { session: { deviceId: "NEXT" } });
     expect([answers.length, next.page.textContent]).toEqual([2, ""]);
+});
+
+test("the response to a change wins over an earlier request, and a later view asks anew", async () => {
+    const { page, show } = await render(<Editor />);
+    await act(async () => data.set("saved"));
+    await act(async () => answers[0]!("old"));
+    expect(page.textContent).toBe("saved");
+
+    await act(async () => void data.load());
+    await show(null);
+    await show(<Editor />);
+    await act(async () => answers[1]!("of the closed view"));
+    await act(async () => answers[2]!("new"));
+    expect(page.textContent).toBe("new");
 });
 
 test("no two requests have the same name", () => {

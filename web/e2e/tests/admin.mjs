@@ -302,7 +302,7 @@ export const tests = {
         const beat = await server.person("beat");
         const b = await browser.visit(server);
         const link = b.locator('.rail a:has-text("Admin")');
-        await Promise.all([b.waitForResponse(/\/capabilities$/), signIn(b, beat)]);
+        await Promise.all([b.waitForResponse(/\/v1\/start$/), signIn(b, beat)]);
         await settled(server, b);
         await expect(link).toHaveCount(0);
         assert.deepEqual(consoleErrors(b), []);

@@ -16,10 +16,15 @@ const STEADY =
 const HARMLESS = /\/(sync|keys\/(query|upload|claim|signatures\/upload)|events|folder\/copy|receipt\/.+)$/;
 const BACKUP_VERSION = "/_matrix/client/v3/room_keys/version";
 
+const ABOUT_KEYS = /\/(account_data|room_keys)\//;
+/** An account has all of these once its first device has finished. */
+const COMPLETE_KEYS = [BACKUP_VERSION, "/io.alphorn.keyring.secrets", "/m.secret_storage.default_key"];
+
 type Responses = Record<string, [status: number, body: unknown] | undefined>;
 
 export class StartDocument {
-    #responses: Promise<Responses> | null = null;
+    #loading: Promise<void> | undefined;
+    #responses: Responses = {};
     #expiresAt = Infinity;
     #isOver = true;
     #hasSynced = false;
@@ -36,11 +41,14 @@ export class StartDocument {
 
     end(): void {
         this.#isOver = true;
-        this.#responses = null;
+        this.#responses = {};
     }
 
     noteAccountData(type: string, content: object): void {
-        if (!this.#isOver) this.#accountData.set(type, JSON.stringify(content));
+        if (this.#isOver) return;
+
+        this.#accountData.set(type, JSON.stringify(content));
+        this.#endIfContradicted();
     }
 
     readonly fetch: Fetch = async (input, init = {}) => {
@@ -71,23 +79,31 @@ export class StartDocument {
             (STEADY.test(path) || (FOLLOWED.test(path) && !this.#hasSynced));
         if (url.search || !mayBeThere() || !new Headers(headers).has("Authorization")) return null;
 
-        this.#responses ??= this.#load(url, headers).catch(logged("startDocument", {}));
-        const [status, body] = (await this.#responses)[path] ?? [];
+        this.#loading ??= this.#load(url, headers).catch(logged("startDocument"));
+        await this.#loading;
 
-        // Another device may be creating a key backup, which must not be replaced.
-        if (!status || !mayBeThere() || (subject === BACKUP_VERSION && status !== 200)) return null;
-
-        const synced = this.#accountData.get(path.split("/account_data/")[1] ?? "");
-        if (synced === undefined || synced === JSON.stringify(body)) return Response.json(body, { status });
-
-        this.end();
-        return null;
+        const [status, body] = this.#responses[path] ?? [];
+        return status && mayBeThere() ? Response.json(body, { status }) : null;
     }
 
-    async #load(url: URL, headers: HeadersInit | undefined): Promise<Responses> {
+    async #load(url: URL, headers: HeadersInit | undefined): Promise<void> {
         const response = await this.next(new URL("/_alphorn/v1/start", url), { headers, cache: "no-store" });
+        const entries = Object.entries<Responses[string]>((response.ok && (await response.json()).responses) || {});
+        if (this.#isOver) return;
 
+        // Another device may be setting the keys up, and a device that misses half of that would replace them.
+        const has = (end: string): boolean => entries.some(([path, found]) => path.endsWith(end) && found?.[0] === 200);
+        const isSetUp = COMPLETE_KEYS.every(has);
+
+        this.#responses = Object.fromEntries(entries.filter(([path]) => isSetUp || !ABOUT_KEYS.test(path)));
         this.#expiresAt = performance.now() + LIFETIME_MS;
-        return (response.ok && (await response.json()).responses) || {};
+        this.#endIfContradicted();
+    }
+
+    #endIfContradicted(): void {
+        for (const [path, found] of Object.entries(this.#responses)) {
+            const synced = this.#accountData.get(path.split("/account_data/")[1] ?? "");
+            if (synced && synced !== JSON.stringify(found?.[1]) && !this.#outdated.has(path)) this.end();
+        }
     }
 }

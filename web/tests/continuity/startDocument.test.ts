@@ -9,9 +9,15 @@ const RULES = `${V3}/pushrules/`;
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-function signIn(
-    document = Response.json({ responses: { [LOCK]: [200, { v: 1 }], [BACKUP]: [404, {}], [RULES]: [200, {}] } }),
-) {
+const SET_UP = {
+    [LOCK]: [200, { v: 1 }],
+    [BACKUP]: [200, {}],
+    [RULES]: [200, {}],
+    [`${V3}/user/%40anna/account_data/io.alphorn.keyring.secrets`]: [200, {}],
+    [`${V3}/user/%40anna/account_data/m.secret_storage.default_key`]: [200, {}],
+};
+
+function signIn(document = Response.json({ responses: SET_UP })) {
     const asked: string[] = [];
     const start = new StartDocument(async (input) => {
         asked.push(new URL(input).pathname);
@@ -40,7 +46,8 @@ test.each<[string, string, (session: ReturnType<typeof signIn>) => unknown]>([
     ["this device has changed something else", LOCK, ({ ask }) => ask(`${V3}/account/password`, "POST")],
     ["time has passed", LOCK, () => vi.advanceTimersByTime(21_000)],
     ["a sync may have told of a change", RULES, ({ ask }) => ask(`${V3}/sync`)],
-    ["there was no key backup", BACKUP, () => {}],
+    ["another device has changed other keys", BACKUP, ({ start }) => start.noteAccountData("lock", { v: 2 })],
+    ["this device has backed up keys", BACKUP, ({ ask }) => ask(`${V3}/room_keys/keys`, "PUT")],
 ])("the server is asked if %s", async (_name, path, change) => {
     const session = signIn();
     await session.ask(LOCK);
@@ -53,3 +60,13 @@ test.each([new Response("", { status: 404 }), new Response("<html>"), Response.j
     "without a document, each read goes to the server",
     async (document) => expect(await signIn(document).ask(LOCK)).toEqual({ from: "server" }),
 );
+
+test("while the account's keys are incomplete, the server is asked for all of them", async () => {
+    const { ask } = signIn(Response.json({ responses: { ...SET_UP, [BACKUP]: [404, {}] } }));
+
+    expect(await Promise.all([LOCK, BACKUP, RULES].map((path) => ask(path)))).toEqual([
+        { from: "server" },
+        { from: "server" },
+        {},
+    ]);
+});

@@ -3,6 +3,7 @@
 
 mod colleague_changes;
 mod colleagues;
+mod fingerprint;
 mod mutual_rooms;
 mod openid;
 mod presence;

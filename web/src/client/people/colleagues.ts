@@ -63,6 +63,7 @@ export class Colleagues extends Store<ColleagueList> {
             const { receivedAt, hasFailed } = this.getSnapshot();
             if (!list || receivedAt !== null) return;
 
+            // A stored status may be long over.
             if ("copy" in list) this.#copy = list.copy;
             const people = "copy" in list ? peopleOf(list.copy).map((one) => ({ ...one, status: null })) : list.people;
             this.#show(people, list.receivedAt, hasFailed);

@@ -2,7 +2,7 @@
  * Before a message is encrypted, each device of each member gets the room's key. This prepares a few members at a
  * time, so that the page responds and other rooms can send in between.
  */
-import type { MatrixClient, Room } from "matrix-js-sdk";
+import { ClientEvent, type MatrixClient, type Room } from "matrix-js-sdk";
 import { CryptoEvent } from "matrix-js-sdk/lib/crypto-api/index.js";
 import { logger } from "matrix-js-sdk/lib/logger.js";
 import { serverOf } from "../../model/sites.ts";
@@ -55,6 +55,8 @@ export class KeySharing extends Store<Readonly<Record<string, number | undefined
         this.#countRequests();
         this.#countMessages();
         this.client.on(CryptoEvent.DevicesUpdated, (userIds) => this.#forget(userIds));
+        // The sender may have opened a new session, because the previous one was broken or missing.
+        this.client.on(ClientEvent.ReceivedToDeviceMessage, ({ message }) => this.#reuse.noteChange([message.sender]));
 
         const crypto = cryptoOf(this.client);
         withholdFromTelephones(crypto);
@@ -205,7 +207,11 @@ export class KeySharing extends Store<Readonly<Record<string, number | undefined
 
         olmMachine.encryptRoomEvent = async (room, ...event) => {
             const roomId = room.toString();
-            const encrypted = await encrypt(room, ...event);
+            const encrypted = await encrypt(room, ...event).catch((error: unknown) => {
+                // The attempt may have used the key up.
+                this.#reuse.forget(roomId);
+                throw error;
+            });
 
             this.#reuse.noteMessage(roomId, JSON.parse(encrypted).ciphertext);
             return encrypted;

@@ -85,12 +85,13 @@ export function useServerData<Api, T>(
     const client = useClient();
     const queryKey = [client.session.deviceId, ...key];
 
-    const ask = async (): Promise<Outcome<T>> => {
+    // Taking the signal lets the library drop the request with its last view, so that a later view does not join it.
+    const ask = async ({ signal }: { signal: AbortSignal }): Promise<Outcome<T>> => {
         const at = performance.now();
         try {
             return { value: await request(apiOf(client)), at, failure: null };
         } catch (error) {
-            logFailure("useServerData", error);
+            if (!signal.aborted) logFailure("useServerData", error);
             return { ...(queries.getQueryData<Outcome<T>>(queryKey) ?? NOTHING), failure: toFailure(error).kind };
         }
     };
@@ -117,7 +118,7 @@ export function useServerData<Api, T>(
         error: outcome.failure && errorMessage(outcome.failure),
         load,
         set: (value) => {
-            void queries.cancelQueries({ queryKey, exact: true }, { revert: false, silent: true });
+            void queries.cancelQueries({ queryKey, exact: true });
             queries.setQueryData(queryKey, { value, at: performance.now(), failure: null });
         },
     };

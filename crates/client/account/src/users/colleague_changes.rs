@@ -13,34 +13,14 @@ use alphorn_store::Reader;
 use axum::{Extension, extract::State};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use serde::{Deserialize, Serialize};
-use sha2::{Digest as _, Sha256};
 
 use super::colleagues::{CACHED_PAGES_MAX, Page, PageCache, Pages, Person};
-
-/// More parts would make a change cheaper, and each request longer.
-const PARTS: usize = 128;
+use super::fingerprint::PARTS;
 
 /// A response takes no further part once it has this many people.
 const PEOPLE_PER_RESPONSE: usize = 4_000;
 
 type Digest = [u8; 4];
-
-/// The part of a person, and the digest of their entry. That of a part is the exclusive or of its people's.
-#[derive(Clone, Copy)]
-pub(super) struct Fingerprint {
-    part: usize,
-    digest: u32,
-}
-
-impl Fingerprint {
-    pub(super) fn of(user_id: &str, profile: &RawJson) -> Self {
-        let [part, ..]: [u8; 32] = Sha256::digest(user_id).into();
-        let [a, b, c, d, ..]: [u8; 32] =
-            Sha256::new_with_prefix(user_id).chain_update(profile.get()).finalize().into();
-
-        Self { part: usize::from(part) % PARTS, digest: u32::from_be_bytes([a, b, c, d]) }
-    }
-}
 
 #[derive(Deserialize)]
 pub(super) struct Params {

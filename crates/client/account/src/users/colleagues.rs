@@ -17,7 +17,7 @@ use axum::{Extension, extract::State};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
-use super::{colleague_changes::Fingerprint, search::is_visible};
+use super::{fingerprint::Fingerprint, search::is_visible};
 
 /// The number of accounts to read for one page.
 const PAGE_MAX: usize = 500;

@@ -1,5 +1,5 @@
 /** The audit log refers to groups and rooms by their ids, which mean nothing to a reader. */
-import { useRef } from "react";
+import { useId, useRef } from "react";
 import { adminApiOf, type AdminApi, type AuditEntry } from "../../../client/admin/admin.ts";
 import { targetsGroup, targetsRoom } from "../../../model/admin/audit.ts";
 import { logged } from "../../../model/failureLog.ts";
@@ -34,7 +34,7 @@ function useRoomNames(entries: readonly AuditEntry[]): ReadonlyMap<string, strin
     const names = useRef(new Map<string, string>()).current;
     const ids = useAdministrator() ? [...new Set(entries.flatMap((one) => roomOf(one) ?? []))] : [];
 
-    useServerData(adminApiOf, ["room names", ids], async (admin) => {
+    useServerData(adminApiOf, ["room names", useId(), ids], async (admin) => {
         for (const id of ids) {
             if (names.has(id)) continue;
 

@@ -1,4 +1,5 @@
 /** What a source has reported. */
+import { useId } from "react";
 import type { AlertsApi, Schemas } from "../../../client/alerts/api.ts";
 import { Dialog } from "../../../design/Dialog.tsx";
 import { dateAndTime } from "../../../model/time.ts";
@@ -18,7 +19,7 @@ interface Props {
 export function SignalsDialog({ title, load, onClose }: Props) {
     const t = useTranslation();
     const language = useLanguage();
-    const { value, error } = useServerData(alertsApiOf, ["signals", title], load, REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, ["signals", useId()], load, REFRESH_MS);
     return (
         <Dialog title={title} closeLabel={t("shell.close")} onClose={onClose}>
             <ErrorLine error={error} />
