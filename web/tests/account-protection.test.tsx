@@ -49,7 +49,7 @@ test("every account can replace its keys on an unlocked device, also a shared on
 
 async function fieldsAndButtons(dialog: ReactElement, locks: Partial<LockView>, state = "ready"): Promise<string[]> {
     vi.stubGlobal("matchMedia", () => ({ matches: false }));
-    const keyring = { unlocking: new Store({ ...NO_LOCKS, ...locks }) };
+    const keyring = { unlocking: Object.assign(new Store({ ...NO_LOCKS, known: true, ...locks }), { update: vi.fn() }) };
     await render(dialog, { session: {}, security: new Store({ state }), keyring });
 
     const shown = [...document.querySelectorAll<HTMLElement>(".dlg")].at(-1)!;
@@ -68,6 +68,7 @@ test.each<[string, Partial<LockView>, string, string[]]>([
     ["a password that opens no keys", { canChangePassword: true }, "ready", ["new-password", "Change password"]],
     ["a directory", { newLock: "directory" }, "ready", ["Replace my keys"]],
     ["single sign-on", {}, "ready", ["passphrase", "Replace my keys"]],
+    ["nothing while the locks are unknown", { known: false }, "ready", []],
 ])("after a rejected sign-in, a person is offered what their account can do: %s", async (_, locks, state, expected) => {
     const dialog = <SignInEndedDialog device={{ name: "Desk" } as never} onClose={() => {}} />;
     expect(await fieldsAndButtons(dialog, locks, state)).toEqual(expected);
