@@ -120,7 +120,7 @@ async fn round(alerts: &Alerts, last_working: &AtomicUsize) -> Outcome {
         }
         send(alerts, (&opening, last_working), addressee).await?;
     }
-    Ok(NextRound::After(LOOK_INTERVAL))
+    Ok(NextRound::Within(LOOK_INTERVAL))
 }
 
 /// Replaces a person's code, unless it has changed or the opening has ended. Returns true if it has.
