@@ -164,7 +164,8 @@ async fn an_expired_link_brings_a_new_one_and_five_wrong_names_end_it() {
     ward.wait_for_code(3, 1).await;
     ward.server.advance(Duration::from_secs(601)).await;
     assert_eq!(ward.refusal(&for_anna, "anna").await, "sent_again");
-    let again = ward.wait_for_code(1, 2).await;
+    ward.server.settle().await;
+    let again = ward.codes_sent_to(1).get(1).cloned().expect("the new link is sent at once");
     assert_eq!(ward.refusal(&for_anna, "anna").await, "invalid_link");
     ward.enter(&again, "anna").await.expect_ok();
 
@@ -187,4 +188,21 @@ async fn an_import_does_not_replace_a_number_that_its_owner_has_entered() {
     anna.put(&path, json!({ "mobile": number(4) })).await.expect_ok();
     ward.import(&[("anna", Some(5))]).await;
     assert_eq!(mobile().await, number(4));
+}
+
+#[tokio::test]
+async fn a_rehearsal_says_who_could_be_let_in_without_the_internet() {
+    let ward = Ward::start(&[("anna", Some(1)), ("twin", Some(2)), ("twine", Some(2)), ("ben", None)]).await;
+    let rehearse = async |expected: &str| {
+        let output = ward.server.run_async(&["outage", "rehearse"]).await;
+        let report = String::from_utf8_lossy(&output.stdout);
+        assert!(report.contains(expected), "{report}{}", String::from_utf8_lossy(&output.stderr));
+    };
+    rehearse("could let in 1 of the 4 who are not signed in").await;
+
+    for gateway in ["sms:first", "sms:second"] {
+        assert!(ward.server.run_async(&["outage", "locate", gateway, "outside"]).await.status.success());
+    }
+    ward.server.advance(DAY).await;
+    rehearse("could let in 0 of the 4 who are not signed in").await;
 }

@@ -19,6 +19,7 @@ use crate::queries::{Queries as _, sites::SiteQueries as _};
 use crate::{
     audience::{RECIPIENTS_MAX, resolve_with_places},
     commands::audit,
+    entry::newcomers::{Judge, Prospect},
     locations,
     people::Person,
     reach::Reach,
@@ -97,6 +98,12 @@ pub(crate) struct Rehearsal {
     /// The server name of the site that has counted as cut off. Its people are included.
     #[serde(default)]
     pub(crate) cut_off: Option<String>,
+    /// How many have no device.
+    #[serde(default)]
+    pub(crate) outside: u32,
+    /// Those of `outside` who qualify as newcomers, and whose text message a gateway in the house has taken.
+    #[serde(default)]
+    pub(crate) could_be_let_in: u32,
     #[serde(flatten)]
     pub(crate) reach: OutageReach,
 }
@@ -111,12 +118,24 @@ impl Rehearsal {
         let inside = alert.inside.clone().unwrap_or_default();
         let (offline, mut reach) =
             (alerts.reach(reader)?.without_internet(inside.clone()), OutageReach::default());
+        let judge = Judge::new(reader, alerts)?;
+        let mut outside = 0;
+        let mut could_be_let_in = 0;
         for stage in [Stage::Waiting, Stage::HandedOver, Stage::OnDevice, Stage::Seen, Stage::Answered] {
             for recipient in reader.recipients(&alert.id, stage, "", RECIPIENTS_MAX)? {
                 let silence = why_missed(reader, &offline, alert, &recipient)?;
                 reach.unconfirmed +=
                     u32::from(silence.is_none() && is_unconfirmed(reader, &offline, alert, &recipient)?);
                 reach.add(reader, &recipient.user, silence)?;
+
+                // The people of another site have their devices there.
+                if reader.account(&recipient.user)?.is_some() {
+                    let prospect = judge.prospect(&recipient.user)?;
+                    let has_text =
+                        matches!(recipient.attempts.get(&Channel::Sms), Some((DeliveryOutcome::Sent, _)));
+                    outside += u32::from(prospect != Prospect::Inside);
+                    could_be_let_in += u32::from(has_text && matches!(prospect, Prospect::ByText(_)));
+                }
             }
         }
         // The people of a site that is cut off become recipients a moment later.
@@ -131,6 +150,8 @@ impl Rehearsal {
             sent_at: alert.raised_at,
             answered: alert.answered,
             inside,
+            outside,
+            could_be_let_in,
             reach,
         })
     }

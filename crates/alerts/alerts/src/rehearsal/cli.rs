@@ -78,6 +78,12 @@ fn describe(report: &Rehearsal) -> String {
             "For {unconfirmed} of them, that is not confirmed: a gateway, a voicemail or a colleague may have taken it.\n"
         );
     }
+    if report.outside > 0 {
+        summary += &format!(
+            "A text message could let in {} of the {} who are not signed in.\n",
+            report.could_be_let_in, report.outside
+        );
+    }
     if missed.is_empty() {
         return summary;
     }

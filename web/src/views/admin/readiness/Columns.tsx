@@ -5,7 +5,7 @@ import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { StatusSummary } from "../parts/StatusSummary.tsx";
 import { offlineLines, todayLines } from "./findingLines.tsx";
 import { Line, type LineProps } from "./Line.tsx";
-import { MissedPeople, Rehearse, Unconfirmed } from "./Rehearsal.tsx";
+import { MissedPeople, RehearsalDetails, Rehearse } from "./Rehearsal.tsx";
 
 interface ColumnsProps {
     own: LineProps[];
@@ -25,7 +25,7 @@ export function Columns({ own, findings, isStale, reload }: ColumnsProps) {
         const load = { "phones/offline": api.reachWithoutInternet, "rehearsal/offline": api.lastRehearsal }[line.id];
         const children = (
             <>
-                {line.id === "rehearsal/offline" && count > 0 && <Unconfirmed reached={count} />}
+                {line.id === "rehearsal/offline" && count > 0 && <RehearsalDetails reached={count} />}
                 {load && people > count && <MissedPeople count={people - count} load={load} />}
             </>
         );

@@ -50,19 +50,24 @@ export function Rehearse({ isPrimary, cutOff, onDone }: RehearseProps) {
     );
 }
 
-const UNCONFIRMED_REFRESH_MS = 60_000;
+const DETAILS_REFRESH_MS = 60_000;
 
-/** How many count as reached although nothing shows that it got to them in person. */
-export function Unconfirmed({ reached }: { reached: number }) {
+/** How many count as reached although nothing shows that it got to them in person, and how many could be let in. */
+export function RehearsalDetails({ reached }: { reached: number }) {
     const t = useTranslation();
     const { value } = useServerData(
         alertsApiOf,
         ["last rehearsal", reached],
         (api) => api.lastRehearsal(),
-        UNCONFIRMED_REFRESH_MS,
+        DETAILS_REFRESH_MS,
     );
+    const { unconfirmed = 0, outside = 0, could_be_let_in: count = 0 } = value ?? {};
+
     return (
-        !!value?.unconfirmed && <p className="sm">{t("adminReadiness.unconfirmed", { count: value.unconfirmed })}</p>
+        <>
+            {unconfirmed > 0 && <p className="sm">{t("adminReadiness.unconfirmed", { count: unconfirmed })}</p>}
+            {outside > 0 && <p className="sm">{t("adminReadiness.rehearsedEntry", { count, outside })}</p>}
+        </>
     );
 }
 
