@@ -49,7 +49,9 @@ test("every account can replace its keys on an unlocked device, also a shared on
 
 async function fieldsAndButtons(dialog: ReactElement, locks: Partial<LockView>, state = "ready"): Promise<string[]> {
     vi.stubGlobal("matchMedia", () => ({ matches: false }));
-    const keyring = { unlocking: Object.assign(new Store({ ...NO_LOCKS, known: true, ...locks }), { update: vi.fn() }) };
+    const keyring = {
+        unlocking: Object.assign(new Store({ ...NO_LOCKS, known: true, ...locks }), { update: vi.fn() }),
+    };
     await render(dialog, { session: {}, security: new Store({ state }), keyring });
 
     const shown = [...document.querySelectorAll<HTMLElement>(".dlg")].at(-1)!;

@@ -15,6 +15,7 @@ import { guardIdentityReset } from "../src/client/sdk/identityReset.ts";
 import * as internals from "../src/client/sdk/internals.ts";
 import { protectKeyBackups } from "../src/client/sdk/keyBackupProtection.ts";
 import { stopSyncOnKeyStoreFailure } from "../src/client/sdk/keyPersistence.ts";
+import { refillKeysInBatches } from "../src/client/sdk/oneTimeKeys.ts";
 import { watchOwnDevices } from "../src/client/sdk/ownDevices.ts";
 import { uploadPendingIdentity } from "../src/client/sdk/pendingIdentityUpload.ts";
 import { processSyncInChunks } from "../src/client/sdk/syncChunks.ts";
@@ -96,6 +97,20 @@ test("a device uploads its keys and its pending identity, and signs", async () =
     await backupSearched(client);
     expect(crypto.perSessionBackupDownloader.downloadLoopRunning).toBe(false);
     expect(crypto.shareRoomHistoryWithUser).toHaveLength(2);
+});
+
+test("one-time keys are replaced once more than half of them are used", async () => {
+    const { client, requests, receive } = await start();
+    await uploadDeviceKeys(client);
+    refillKeysInBatches(client);
+    const uploadsAt = async (left: number) => {
+        requests.length = 0;
+        await receive({ device_one_time_keys_count: { signed_curve25519: left } });
+        await uploadDeviceKeys(client);
+        return requests.filter((request) => request === "POST /keys/upload").length;
+    };
+
+    expect([await uploadsAt(49), await uploadsAt(25), await uploadsAt(24), await uploadsAt(0)]).toEqual([0, 0, 1, 1]);
 });
 
 test("a new key backup deletes no other", async () => {

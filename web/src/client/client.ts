@@ -16,6 +16,7 @@ import { Messages } from "./messages/messages.ts";
 import { Polls } from "./messages/polls.ts";
 import { MessageFiles } from "./media/messageFiles.ts";
 import { stopSyncOnKeyStoreFailure } from "./sdk/keyPersistence.ts";
+import { refillKeysInBatches } from "./sdk/oneTimeKeys.ts";
 import { deleteRoomListCache, RoomListCache, readRoomListCache } from "./rooms/roomListCache.ts";
 import type { Keyring } from "./keyring/keyring.ts";
 import { Media } from "./media/media.ts";
@@ -283,6 +284,7 @@ export class AlphornClient {
             () => this.stopped.aborted,
             () => void this.#recoverStorage(),
         );
+        refillKeysInBatches(this.sdk);
         this.keySharing.start();
         this.keyring = new Keyring(this.sdk, this.security, this.synced, this.session.shared);
         await this.keyring.start();

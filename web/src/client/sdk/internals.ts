@@ -31,7 +31,7 @@ export interface CryptoInternals extends CryptoApi {
     perSessionBackupDownloader: { downloadLoopRunning: boolean };
     encryptEvent(event: MatrixEvent, room: Room): Promise<void>;
     onCryptoEvent(room: Room, event: MatrixEvent): Promise<void>;
-    processSyncChanges(changes: unknown): Promise<unknown>;
+    processSyncChanges(changes: { oneTimeKeysCounts?: { signed_curve25519?: number } }): Promise<unknown>;
     secretStorageHasAESKey(): Promise<boolean>;
     shareRoomHistoryWithUser(roomId: string, userId: string): Promise<void>;
     /** Signs the canonical JSON of an object with the keys of this device. */
