@@ -8,6 +8,7 @@ mod connection;
 mod deployment;
 pub(crate) mod keys;
 pub(crate) mod morning;
+mod newcomers;
 mod organisation;
 pub(crate) mod overload;
 mod person;

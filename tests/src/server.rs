@@ -391,6 +391,11 @@ impl Server {
         merge(&mut self.overlay, settings);
     }
 
+    /// Lets the next start have none of the variables of [`ServerBuilder::env`].
+    pub fn clear_environment(&mut self) {
+        self.environment.clear();
+    }
+
     /// Returns the name of the server's cluster, if it has one.
     pub fn cluster_name(&self) -> Option<String> {
         Some(self.overlay.get("cluster")?.get("name")?.as_str()?.to_owned())

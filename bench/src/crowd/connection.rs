@@ -1,6 +1,7 @@
 //! The connections of one device, which repeat a request as clients do: later, or at another node.
 
 use std::cell::{Cell, RefCell};
+use std::collections::HashMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -24,10 +25,20 @@ pub(super) struct Connection {
     node: Cell<usize>,
     pub(super) token: RefCell<Option<String>>,
     pub(super) responses: Cell<usize>,
+    /// The responses for each route.
+    pub(super) routes: RefCell<HashMap<String, usize>>,
     /// Responses with status 429.
     pub(super) refusals: Cell<usize>,
     /// Requests that got no response in time.
     pub(super) timeouts: Cell<usize>,
+}
+
+/// Returns a path without its query, its prefix and its ids.
+fn route_of(method: &Method, path: &str) -> String {
+    let path = path.split('?').next().unwrap_or_default();
+    let is_word = |part: &&str| part.bytes().all(|byte| byte.is_ascii_lowercase() || b"_-.".contains(&byte));
+    let words = Vec::from_iter(path.split('/').skip(2).filter(|part| *part != "client").filter(is_word));
+    format!("{method} {}", words.join("/"))
 }
 
 impl Connection {
@@ -37,6 +48,7 @@ impl Connection {
             node: first.into(),
             token: RefCell::default(),
             responses: Cell::default(),
+            routes: RefCell::default(),
             refusals: Cell::default(),
             timeouts: Cell::default(),
         }
@@ -52,7 +64,10 @@ impl Connection {
             let node = self.node.get();
             let client = &self.nodes[node % self.nodes.len()];
             let result = client.send(method.clone(), &path, token.as_deref(), &[], body.clone()).await;
-            self.responses.update(|count| count + usize::from(result.is_ok()));
+            if result.is_ok() {
+                self.responses.update(|count| count + 1);
+                *self.routes.borrow_mut().entry(route_of(&method, &path)).or_default() += 1;
+            }
 
             let pause_ms = match &result {
                 Ok(response) if response.status == StatusCode::TOO_MANY_REQUESTS => {

@@ -2,11 +2,14 @@
 
 use std::collections::HashMap;
 use std::net::SocketAddr;
+use std::rc::Rc;
 use std::time::Duration;
 
 use alphorn_tests::Server;
+use alphorn_tests::fake_clock::FakeClock;
 use alphorn_tests::nodes::{Nodes, STREAM};
-use anyhow::{Result, ensure};
+use alphorn_tests::sms::SmsGateway;
+use anyhow::{Context as _, Result, ensure};
 
 use crate::{TargetArgs, process};
 
@@ -15,6 +18,17 @@ use crate::{TargetArgs, process};
 const DEFAULT_HASHES: &str = "passwords = { memory_kib = 19456, iterations = 2 }";
 const DEFAULT_LIMITS: &str = "limits.rate_limits = true\nregistration.mode = 'token'\ntrusted_proxies = []";
 
+/// A newcomer's number must be older than a week.
+const NUMBER_AGE_S: i64 = 8 * 86_400;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Layout {
+    Single,
+    /// A single server with an SMS gateway, whose clock is behind until [`Deployment::return_to_the_present`].
+    SingleWithNewcomers,
+    Cluster,
+}
+
 enum Machines {
     One(Box<Server>),
     Cluster(Box<Nodes>),
@@ -22,6 +36,9 @@ enum Machines {
 
 pub(super) struct Deployment {
     machines: Machines,
+    /// Present if some people are newcomers.
+    pub(super) gateway: Option<Rc<SmsGateway>>,
+    past: Option<FakeClock>,
     /// The processor time of each process when it was last sampled, log servers included.
     cpu_times: HashMap<u32, Duration>,
     /// The most resident memory that one node has had.
@@ -29,7 +46,7 @@ pub(super) struct Deployment {
 }
 
 impl Deployment {
-    pub(super) async fn start(target: &TargetArgs, is_cluster: bool) -> Result<Self> {
+    pub(super) async fn start(target: &TargetArgs, layout: Layout) -> Result<Self> {
         ensure!(
             target.attach.is_none() && target.store.is_none(),
             "this measurement starts an empty server of its own: leave out --attach and --store"
@@ -38,14 +55,43 @@ impl Deployment {
             target.bin.clone().map_or_else(alphorn_tests::binary::alphorn, Ok).map_err(anyhow::Error::msg)?;
         let config = target.config.as_deref().unwrap_or_default();
 
-        let machines = if is_cluster {
+        let mut gateway = None;
+        let mut past = None;
+        let machines = if layout == Layout::Cluster {
             let builder = Nodes::builder().binary(&binary).config(DEFAULT_HASHES).config(config);
             Machines::Cluster(Box::new(builder.try_start().await?))
         } else {
-            let builder = Server::builder().binary(&binary).config(DEFAULT_HASHES).config(config);
+            let mut builder = Server::builder().binary(&binary).config(DEFAULT_HASHES).config(config);
+            if layout == Layout::SingleWithNewcomers {
+                let clock = past.insert(FakeClock::find().context("newcomers need libfaketime")?);
+                clock.set(-NUMBER_AGE_S)?;
+                for (name, value) in clock.environment() {
+                    builder = builder.env(name, &value);
+                }
+                gateway = Some(Rc::new(SmsGateway::start().await?));
+            }
             Machines::One(Box::new(builder.try_start().await?))
         };
-        Ok(Self { machines, cpu_times: HashMap::new(), peak_memory_mb: 0.0 })
+        Ok(Self { machines, gateway, past, cpu_times: HashMap::new(), peak_memory_mb: 0.0 })
+    }
+
+    /// Starts again with the right time and with the gateway, if there are newcomers.
+    pub(super) async fn return_to_the_present(&mut self) -> Result<()> {
+        let (Machines::One(server), Some(gateway)) = (&mut self.machines, &self.gateway) else {
+            return Ok(());
+        };
+        server.try_stop().await?;
+        server.clear_environment();
+        self.past = None;
+
+        let settings = format!(
+            "public_base_url = 'http://{}'\n[alerts]\nsms_prefixes = ['+4179']\n{}",
+            server.address(),
+            gateway.config("phones")
+        );
+        server.configure(settings.parse()?);
+        server.start_again().await;
+        Ok(())
     }
 
     pub(super) fn servers(&self) -> Vec<&Server> {

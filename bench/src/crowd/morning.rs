@@ -1,6 +1,8 @@
 //! The morning on which the usual tool has failed. Everybody signs in and chats, with an announcement a minute. Once all are
 //! there, they work for a while, receive a critical alert, and lose the server.
 
+use std::cmp::Reverse;
+use std::collections::HashMap;
 use std::ops::Range;
 use std::rc::Rc;
 use std::time::Duration;
@@ -10,7 +12,7 @@ use clap::Args;
 use tokio::time::{Instant, sleep};
 
 use super::audit;
-use super::deployment::Deployment;
+use super::deployment::{Deployment, Layout};
 use super::organisation::{OFFICER, RoomKind};
 use super::world::World;
 use crate::latency::as_float;
@@ -32,6 +34,9 @@ const PHASE_TIME: Duration = Duration::from_secs(30);
 /// Late sign-ins are reported in steps of this size.
 const SIGN_INS_PER_STEP: usize = 100;
 
+/// The report lists this many of the most frequent routes.
+const ROUTES_REPORTED: usize = 12;
+
 #[derive(Args, Debug)]
 pub(crate) struct MorningArgs {
     /// The number of people, a multiple of 20.
@@ -49,12 +54,20 @@ pub(crate) struct MorningArgs {
     /// Use three machines, one of which is killed for good, instead of one server that is killed and starts again.
     #[arg(long)]
     cluster: bool,
+    /// Let a tenth of the people be newcomers, who enter with a text message (needs libfaketime).
+    #[arg(long, conflicts_with = "cluster")]
+    newcomers: bool,
 }
 
 pub(crate) async fn run(target: &TargetArgs, arguments: &MorningArgs) -> Result<Report> {
     ensure!(arguments.seconds_per_message > 0.0, "--seconds-per-message must be more than 0");
 
-    let deployment = &mut Deployment::start(target, arguments.cluster).await?;
+    let layout = match arguments {
+        MorningArgs { cluster: true, .. } => Layout::Cluster,
+        MorningArgs { newcomers: true, .. } => Layout::SingleWithNewcomers,
+        _ => Layout::Single,
+    };
+    let deployment = &mut Deployment::start(target, layout).await?;
     let world = World::create(deployment, arguments.people).await?;
     let mut report = Report::new("The morning");
     report.add_setting("people", arguments.people);
@@ -155,6 +168,7 @@ fn describe_traffic(world: &World, report: &mut Report, work: &Range<Instant>) {
     let connections = || world.people.iter().map(|person| &person.connection);
     report.add_measurement("messages", as_float(messages.len()), "");
     report.add_measurement("requests", as_float(connections().map(|one| one.responses.get()).sum()), "");
+    describe_routes(world, report);
     report.add_measurement(
         "of which had to be repeated later",
         as_float(connections().map(|one| one.refusals.get()).sum()),
@@ -171,6 +185,21 @@ fn describe_traffic(world: &World, report: &mut Report, work: &Range<Instant>) {
     );
 
     describe_deliveries(world, report, work);
+}
+
+fn describe_routes(world: &World, report: &mut Report) {
+    let mut totals: HashMap<String, usize> = HashMap::new();
+    for person in &world.people {
+        for (route, count) in person.connection.routes.borrow().iter() {
+            *totals.entry(route.clone()).or_default() += count;
+        }
+    }
+
+    let mut totals = Vec::from_iter(totals);
+    totals.sort_by_key(|(_, count)| Reverse(*count));
+    for (route, count) in totals.into_iter().take(ROUTES_REPORTED) {
+        report.add_measurement(format!("  {route}"), as_float(count), "");
+    }
 }
 
 pub(super) fn describe_timeouts(world: &World, report: &mut Report) {

@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use alphorn_tests::alerts::command;
+use alphorn_tests::alerts::{command, number};
 use alphorn_tests::server::{PASSWORD, SERVER_NAME};
 use anyhow::{Result, ensure};
 use serde_json::json;
@@ -13,6 +13,7 @@ use super::DEHYDRATED_DEVICE;
 use super::connection::Connection;
 use super::deployment::Deployment;
 use super::keys::{self, MEGOLM, SigningKey};
+use super::newcomers::is_newcomer;
 use crate::population::{all, text};
 
 pub(super) const TEAM_SIZE: usize = 20;
@@ -54,13 +55,20 @@ pub(super) fn user_id(person: usize) -> String {
 }
 
 impl Organisation {
-    pub(super) async fn create(deployment: &Deployment, people: usize) -> Result<Self> {
-        let server = deployment.servers()[0];
-        let connect = || Connection::new(&[server.address()], 0);
+    pub(super) async fn create(deployment: &mut Deployment, people: usize) -> Result<Self> {
+        let address = deployment.addresses()[0];
+        let connect = || Connection::new(&[address], 0);
         let connections: Vec<_> = (0..people).map(|_| connect()).collect();
         let signing_keys = (0..people).map(|_| SigningKey::new()).collect::<Result<Vec<_>>>()?;
-        all((0..people).map(|person| create_account(&connections[person], person, &signing_keys[person])))
-            .await?;
+        let (newcomers, others): (Vec<_>, Vec<_>) =
+            (0..people).partition(|person| deployment.gateway.is_some() && is_newcomer(*person));
+        all(newcomers.into_iter().map(|person| create_newcomer(&connections[person], person))).await?;
+        deployment.return_to_the_present().await?;
+        all(others.into_iter().map(async |person| {
+            register(&connections[person], &format!("person{person}"), SECRET).await?;
+            create_keys(&connections[person], person, &signing_keys[person]).await
+        }))
+        .await?;
 
         let mut rooms = Vec::new();
         for (kind, size) in [
@@ -90,6 +98,7 @@ impl Organisation {
         }
 
         // With the first role, the server begins to create a room for everybody's alerts.
+        let server = deployment.servers()[0];
         command(server, &format!("roles person{OFFICER} --sender critical --officer")).await;
         let promotion = server.run_async(&["user", "admin", &user_id(OFFICER)]).await;
         ensure!(promotion.status.success(), "{}", String::from_utf8_lossy(&promotion.stderr));
@@ -105,10 +114,20 @@ async fn register(connection: &Connection, name: &str, password: &str) -> Result
     Ok(())
 }
 
-async fn create_account(connection: &Connection, person: usize, self_signing: &SigningKey) -> Result<()> {
-    let user = user_id(person);
+/// An account without keys counts as new once it has signed out.
+async fn create_newcomer(connection: &Connection, person: usize) -> Result<()> {
     register(connection, &format!("person{person}"), SECRET).await?;
+    let path = format!("profile/{}/io.alphorn.phone", user_id(person));
+    connection.put(&path, json!({ "io.alphorn.phone": number(person) })).await.map(drop)
+}
 
+/// Creates what a person's first device sets up.
+pub(super) async fn create_keys(
+    connection: &Connection,
+    person: usize,
+    self_signing: &SigningKey,
+) -> Result<()> {
+    let user = user_id(person);
     let master = SigningKey::new()?;
     let identity = json!({
         "master_key": master.describe(&user, "master"),

@@ -7,7 +7,7 @@ use clap::Args;
 use tokio::time::Instant;
 
 use super::audit;
-use super::deployment::Deployment;
+use super::deployment::{Deployment, Layout};
 use super::morning::{SECONDS_PER_MESSAGE, describe_timeouts};
 use super::organisation::RoomKind;
 use super::world::World;
@@ -33,7 +33,7 @@ pub(crate) struct OverloadArgs {
 }
 
 pub(crate) async fn run(target: &TargetArgs, arguments: &OverloadArgs) -> Result<Report> {
-    let deployment = &mut Deployment::start(target, false).await?;
+    let deployment = &mut Deployment::start(target, Layout::Single).await?;
     let world = World::create(deployment, arguments.people).await?;
     let rate = as_float(arguments.people) / SECONDS_PER_MESSAGE * f64::from(arguments.factor);
     let mut report = Report::new("Overload");

@@ -212,7 +212,9 @@ impl Person {
     pub(super) fn maintain_keys(&self, world: &Rc<World>, mut encryption: Encryption) {
         let changed = encryption.device_lists.remove("changed").into_iter().flatten();
         self.outdated.borrow_mut().extend(changed.filter(|user| self.tracked.borrow().contains_key(user)));
-        let missing = ONE_TIME_KEYS.saturating_sub(encryption.device_one_time_keys_count.values().sum());
+        // The web client replaces its keys once more than half of them are used.
+        let used = ONE_TIME_KEYS.saturating_sub(encryption.device_one_time_keys_count.values().sum());
+        let missing = if self.uses_sliding_sync() || used > ONE_TIME_KEYS / 2 { used } else { 0 };
         if (missing == 0 && self.outdated.borrow().is_empty()) || self.is_maintaining_keys.replace(true) {
             return;
         }

@@ -8,12 +8,13 @@ use anyhow::{Result, ensure};
 use bytes::Bytes;
 use http::{Method, StatusCode};
 use serde::Deserialize;
-use serde_json::json;
+use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
 use super::DEHYDRATED_DEVICE;
 use super::keys;
-use super::organisation::{RoomKind, SECRET, user_id};
+use super::newcomers::is_newcomer;
+use super::organisation::{OFFICER, RoomKind, SECRET, create_keys, user_id};
 use super::person::Person;
 use super::world::World;
 use crate::population::text;
@@ -56,7 +57,19 @@ impl Person {
     pub(super) async fn sign_in(&self, world: &Rc<World>) -> Result<()> {
         let started = Instant::now();
         self.read_all(READS_BEFORE).await?;
-        self.enter_password().await?;
+        let gateway = world.gateway.as_ref().filter(|_| is_newcomer(self.index));
+        let session = match gateway {
+            Some(gateway) => self.enter(gateway).await?,
+            None => self.enter_password().await?,
+        };
+        self.connection.token.replace(Some(text(&session, "access_token")?));
+        self.device.replace(text(&session, "device_id")?);
+
+        if gateway.is_some() {
+            create_keys(&self.connection, self.index, &self.signing_key).await?;
+        } else if self.index == OFFICER && world.gateway.is_some() {
+            self.open_entry(world).await?;
+        }
         self.read_all(READS_AFTER).await?;
         self.publish_device().await?;
         self.start_syncing(world).await?;
@@ -116,7 +129,7 @@ impl Person {
         Ok(())
     }
 
-    async fn enter_password(&self) -> Result<()> {
+    async fn enter_password(&self) -> Result<Value> {
         let identifier = json!({ "type": "m.id.user", "user": self.user });
         let login = |secret: &str| json!({ "type": "m.login.password", "identifier": identifier, "password": secret });
         self.connection.post("/_alphorn/v1/sign-in/password-method", json!({ "user": self.user })).await?;
@@ -127,10 +140,7 @@ impl Person {
             ensure!(response.status == StatusCode::FORBIDDEN, "a wrong password: {}", response.summary());
         }
 
-        let session = self.connection.post("login", login(SECRET)).await?;
-        self.connection.token.replace(Some(text(&session, "access_token")?));
-        self.device.replace(text(&session, "device_id")?);
-        Ok(())
+        self.connection.post("login", login(SECRET)).await
     }
 
     async fn publish_device(&self) -> Result<()> {

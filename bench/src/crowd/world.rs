@@ -6,6 +6,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use alphorn_tests::alerts::ALERTS;
+use alphorn_tests::sms::SmsGateway;
 use alphorn_tests::user::new_transaction_id;
 use anyhow::{Result, ensure};
 use serde_json::json;
@@ -64,6 +65,8 @@ pub(super) struct World {
     pub(super) notices: RefCell<Vec<String>>,
     /// How many messages everybody together begins to write in a second.
     pub(super) message_rate: Cell<f64>,
+    /// Where the newcomers' text messages arrive, if there are any.
+    pub(super) gateway: Option<Rc<SmsGateway>>,
     failure: RefCell<Option<anyhow::Error>>,
 }
 
@@ -94,6 +97,7 @@ impl World {
             gaps: Cell::default(),
             notices: RefCell::default(),
             message_rate: Cell::default(),
+            gateway: deployment.gateway.clone(),
             failure: RefCell::default(),
         });
         tokio::task::spawn_local(Rc::clone(&world).chat());
