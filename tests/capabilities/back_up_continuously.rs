@@ -76,9 +76,12 @@ async fn texts(user: &User, room: &str) -> Vec<String> {
 async fn after_rehearsals(server: &Server, root: &User, count: usize) -> Value {
     run(server, "backup status --wait").await;
     let status = async || root.get(&format!("{API}/status")).await.expect_ok();
-    until("the result arrives", async || status().await["rehearsals"].as_array().unwrap().len() == count)
+    until("the result arrives", async || status().await["rehearsals"].as_array().unwrap().len() >= count)
         .await;
-    status().await
+
+    let status = status().await;
+    assert_eq!(status["rehearsals"].as_array().unwrap().len(), count, "{status}");
+    status
 }
 
 #[tokio::test]

@@ -1,9 +1,10 @@
 //! Reads the results of rehearsals, compares their digests with the live log, and writes them to the audit log.
 
 use alphorn_model::{
-    Aggregate, Fact, Seq,
+    Aggregate, Fact, Seq, TimestampMs,
     fact::{Actor, AdministrationFact, AuditAction},
 };
+use alphorn_store::{Reader, StoreError};
 use serde_json::Value;
 
 use super::{Follower, Next};
@@ -38,15 +39,17 @@ fn audit_action(report: &Report) -> Result<AuditAction> {
     Ok(action)
 }
 
+fn last_result_at(reader: &Reader<'_>) -> std::result::Result<Option<TimestampMs>, StoreError> {
+    Ok(last_rehearsal_at(reader, REHEARSAL_PASSED)?.max(last_rehearsal_at(reader, REHEARSAL_FAILED)?))
+}
+
 impl Follower {
     pub(super) async fn read_results(&self) -> Result<Next> {
         let mut names = self.target.list(RESULTS).await?;
         if names.is_empty() {
             return Ok(Next::Later);
         }
-        let read = self.engine().read(|reader| {
-            Ok(last_rehearsal_at(reader, REHEARSAL_PASSED)?.max(last_rehearsal_at(reader, REHEARSAL_FAILED)?))
-        });
+        let read = self.engine().read(|reader| Ok(last_result_at(reader)?));
         // Signatures cover the names, so an old result cannot count again.
         let (last, latest) = (read.await?, self.now() + CLOCK_SKEW_MS_MAX);
         names.retain(|name| time_of(name) > last && time_of(name) <= Some(latest));
@@ -105,11 +108,14 @@ impl Follower {
 
         // The target can lose a part between a rehearsal and this moment. That success must not end the alarm.
         let action = audit_action(&report)?.with("signed", String::from_utf8_lossy(signed));
+        let finished_at = Some(report.finished_at_ms);
         let proven_chain = report.chain.filter(|_| report.problem.is_none());
         let recorded = self.engine().decide(Aggregate::Server, move |reader| {
             let is_outdated = broken_chain(reader)?.is_some_and(|broken| Some(broken.chain) == proven_chain);
+            // A follower that was stopped for a new chain can have had this result on its way to the log.
+            let is_new = finished_at > last_result_at(reader)?;
             let fact = Fact::Administration(AdministrationFact::Acted(action.clone()));
-            Ok((Vec::from_iter((!is_outdated).then_some(fact)), ()))
+            Ok((Vec::from_iter((is_new && !is_outdated).then_some(fact)), ()))
         });
         Ok(recorded.await?)
     }
@@ -117,15 +123,14 @@ impl Follower {
     /// Records a failure, unless the last rehearsal has failed. Others can write such results too, so they must neither fill the
     /// audit log, nor put text into it, nor hide later results with a time in the future.
     async fn record_unsigned_result(&self, name: &str) -> Result<()> {
-        if self.engine().read(|reader| Ok(has_last_rehearsal_failed(reader)?)).await? {
-            return Ok(());
-        }
         let mut report =
             Report { finished_at_ms: time_of(name).unwrap_or(0).min(self.now()), ..Report::default() };
         report.fail(UNSIGNED);
         let fact = Fact::Administration(AdministrationFact::Acted(audit_action(&report)?));
-        self.engine().append_facts(Aggregate::Server, vec![fact]).await?;
-        Ok(())
+        let recorded = self.engine().decide(Aggregate::Server, move |reader| {
+            Ok((Vec::from_iter((!has_last_rehearsal_failed(reader)?).then(|| fact.clone())), ()))
+        });
+        Ok(recorded.await?)
     }
 
     /// Computes the digest of this node's log up to a record, starting at a snapshot. `None` if the log is shorter.
