@@ -185,6 +185,52 @@ async fn the_presence_of_many_strangers_does_not_displace_that_of_a_colleague() 
 }
 
 #[tokio::test]
+async fn a_client_can_leave_out_the_presence_in_large_rooms_also_after_a_restart() {
+    /// More changes than the server examines one by one.
+    const OTHERS: usize = 40;
+
+    let mut server = Server::start().await;
+    let (alice, bob) = (server.register("alice").await, server.register("bob").await);
+    let public = json!({"preset": "public_chat"});
+    let (team, everybody) = (alice.create_room(public.clone()).await, alice.create_room(public).await);
+    bob.join(&team).await;
+    let mut people = vec![bob];
+    for number in 0..OTHERS {
+        people.push(server.register(&format!("other{number}")).await);
+    }
+    let go_online = async |people: &[User], status: &str| {
+        for person in people {
+            let path = format!("/_matrix/client/v3/presence/{}/status", person.user_id);
+            person.put(&path, json!({"presence": "online", "status_msg": status})).await.expect_ok();
+        }
+    };
+    let present = async |since: Option<&str>, members_max: usize| {
+        let filter = segment(&json!({"io.alphorn.presence_members_max": members_max}).to_string());
+        let sync = alice.sync_with(since, &format!("set_presence=offline&filter={filter}")).await;
+        let events = sync["presence"]["events"].as_array().into_iter().flatten();
+        events.filter(|event| event["sender"] != alice.user_id).count()
+    };
+
+    let before_joins = next_batch(&alice).await;
+    for person in &people {
+        person.join(&everybody).await;
+    }
+    go_online(&people, "many").await;
+    for since in [None, Some(before_joins.as_str())] {
+        assert_eq!([present(since, OTHERS + 1).await, present(since, OTHERS + 2).await], [1, OTHERS + 1]);
+    }
+
+    let since = next_batch(&alice).await;
+    go_online(&people[..3], "few").await;
+    assert_eq!(present(Some(&since), 2).await, 1);
+
+    server.stop().await;
+    server.start_again().await;
+    go_online(&people, "back").await;
+    assert_eq!(present(Some(&since), 2).await, 1);
+}
+
+#[tokio::test]
 async fn only_the_first_sync_is_compressed() {
     let server = Server::start().await;
     let anna = server.register("anna").await;

@@ -15,6 +15,7 @@ import { guardIdentityReset } from "../src/client/sdk/identityReset.ts";
 import * as internals from "../src/client/sdk/internals.ts";
 import { protectKeyBackups } from "../src/client/sdk/keyBackupProtection.ts";
 import { stopSyncOnKeyStoreFailure } from "../src/client/sdk/keyPersistence.ts";
+import { filterSyncsForCrowds } from "../src/client/sdk/largeRooms.ts";
 import { refillKeysInBatches } from "../src/client/sdk/oneTimeKeys.ts";
 import { watchOwnDevices } from "../src/client/sdk/ownDevices.ts";
 import { uploadPendingIdentity } from "../src/client/sdk/pendingIdentityUpload.ts";
@@ -111,6 +112,19 @@ test("one-time keys are replaced once more than half of them are used", async ()
     };
 
     expect([await uploadsAt(49), await uploadsAt(25), await uploadsAt(24), await uploadsAt(0)]).toEqual([0, 0, 1, 1]);
+});
+
+test("no sync asks for the presence of a crowd, and only a waiting one for many events", async () => {
+    const { client } = await start();
+    filterSyncsForCrowds();
+    const filterIn = (syncState: string | null) => {
+        const sync = Object.assign(new SyncApi(client, {}, { logger: console } as never), { syncState });
+        const options = { filter: JSON.stringify({ room: { timeline: { limit: 20 } } }) };
+        return JSON.parse(internals.syncPrototype.getSyncParams.call(sync as never, options, null).filter ?? "");
+    };
+    const filter = (limit: number) => ({ room: { timeline: { limit } }, "io.alphorn.presence_members_max": 500 });
+
+    expect([null, "CATCHUP", "SYNCING"].map(filterIn)).toEqual([20, 20, 200].map(filter));
 });
 
 test("a new key backup deletes no other", async () => {

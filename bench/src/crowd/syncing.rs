@@ -25,6 +25,7 @@ const SLIDING_SYNC: &str = "/_matrix/client/unstable/org.matrix.simplified_msc35
 const TIMEOUT_MS: u64 = 30_000;
 const TIMELINE_LIMIT: usize = 20;
 const LATER_TIMELINE_LIMIT: usize = 200;
+const PRESENCE_MEMBERS_MAX: usize = 500;
 
 /// The web client sends its filter with each request.
 static FIRST_FILTER: LazyLock<String> = LazyLock::new(|| segment(&filter(TIMELINE_LIMIT).to_string()));
@@ -32,7 +33,8 @@ static LATER_FILTER: LazyLock<String> = LazyLock::new(|| segment(&filter(LATER_T
 
 fn filter(limit: usize) -> Value {
     let timeline = json!({ "limit": limit, "unread_thread_notifications": true });
-    json!({ "room": { "state": { "lazy_load_members": true }, "timeline": timeline } })
+    let room = json!({ "state": { "lazy_load_members": true }, "timeline": timeline });
+    json!({ "room": room, "io.alphorn.presence_members_max": PRESENCE_MEMBERS_MAX })
 }
 
 #[derive(Deserialize)]

@@ -44,7 +44,7 @@ import { Verifications } from "./encryption/verifications.ts";
 import { logErrorsOnly } from "./sdk/internals.ts";
 import { logged, logFailure } from "../model/failureLog.ts";
 import { KeySharing } from "./sdk/keySharing.ts";
-import { acceptGatheredEvents } from "./sdk/largeRooms.ts";
+import { filterSyncsForCrowds } from "./sdk/largeRooms.ts";
 import { ProfileLanguage } from "./people/profileLanguage.ts";
 
 logErrorsOnly();
@@ -140,7 +140,7 @@ export class AlphornClient {
         this.#onEnded = onEnded;
         allowHttpCache(!session.shared);
         processSyncInChunks();
-        acceptGatheredEvents();
+        filterSyncsForCrowds();
         const secretKeys = new SecretStorageKeys();
         this.sdk = sdk.createClient({
             baseUrl: baseUrl(),

@@ -24,6 +24,9 @@ pub struct Filter {
     pub event_format: Option<String>,
     /// Filters presence.
     pub presence: EventFilter,
+    /// No presence of users with whom only larger rooms are shared. Its amount grows with the square of a room.
+    #[serde(rename = "io.alphorn.presence_members_max", skip_serializing_if = "Option::is_none")]
+    pub presence_members_max: Option<u64>,
     /// Filters global account data.
     pub account_data: EventFilter,
     /// Filters rooms.

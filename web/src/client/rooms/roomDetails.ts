@@ -25,6 +25,7 @@ import { ownLifetime } from "../events/messageLifetime.ts";
 import { RESIDENCY, residencyLabels } from "../../model/sites.ts";
 import { logged } from "../../model/failureLog.ts";
 import { shownName } from "../people/namesakes.ts";
+import { hasLivePresence } from "../sdk/largeRooms.ts";
 
 const TOPIC_MAX = 4000;
 const text = (value: unknown): string => (typeof value === "string" ? value : "");
@@ -63,7 +64,7 @@ export function membersOf(client: MatrixClient, room: Room, memberships: readonl
             membership: one.membership as Member["membership"],
             role: roleOf(powers, one.userId),
             level: levelOf(powers, one.userId),
-            presence: presenceOf(client, one.userId),
+            presence: hasLivePresence(room) ? presenceOf(client, one.userId) : null,
             reason: text(one.events.member?.getContent().reason).slice(0, 500) || null,
         }))
         .sort(compareMembers);

@@ -1,6 +1,6 @@
 /** The private parts of the SDK that this folder uses. `tests/sdk.test.ts` checks them against the pinned version. */
 import type { OlmMachine, UserId } from "@matrix-org/matrix-sdk-crypto-wasm";
-import type { Filter, MatrixClient, MatrixEvent, Method, Room, RoomMember } from "matrix-js-sdk";
+import type { MatrixClient, MatrixEvent, Method, Room, RoomMember } from "matrix-js-sdk";
 import type { CryptoApi } from "matrix-js-sdk/lib/crypto-api/index.js";
 import { logger } from "matrix-js-sdk/lib/logger.js";
 import { SyncApi, type ISyncStateData } from "matrix-js-sdk/lib/sync.js";
@@ -62,7 +62,6 @@ interface SyncInternals {
     client: MatrixClient;
     running: boolean;
     catchingUp: boolean;
-    opts: { filter?: Filter };
     getSyncParams(this: SyncInternals, options: unknown, since: string | null): { timeout: number; filter?: string };
     syncOpts: { cryptoCallbacks?: object };
     processSyncResponse(this: SyncInternals, about: Partial<ISyncStateData>, answer: SyncResponse): Promise<void>;

@@ -12,9 +12,14 @@ export function useProfile(userId: string): { profile: Profile; unknown: boolean
     const [state, setState] = useState(() => ({ profile: known(), unknown: false }));
     useEffect(() => {
         let here = true;
+        // Sync responses have no presence of somebody with whom only very large rooms are shared.
+        const withPresence = (profile: Profile): Profile =>
+            client.sdk.getUser(userId)?.events.presence
+                ? profile
+                : { ...profile, presence: colleaguesOf(client).find(userId)?.presence ?? null };
         const load = (): void =>
             void people.fetchProfile(userId).then(
-                (profile) => here && setState({ profile, unknown: false }),
+                (profile) => here && setState({ profile: withPresence(profile), unknown: false }),
                 (error: { kind?: string }) =>
                     here && setState((before) => ({ ...before, unknown: error.kind === "not-found" })),
             );
@@ -24,7 +29,7 @@ export function useProfile(userId: string): { profile: Profile; unknown: boolean
             here = false;
             stop();
         };
-    }, [people, userId]);
+    }, [client, people, userId]);
     // The state may still be that of another user.
     return state.profile.id === userId ? state : { profile: known(), unknown: false };
 }

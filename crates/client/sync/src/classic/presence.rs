@@ -32,17 +32,17 @@ impl ClassicContext<'_> {
     pub(super) fn put_presence(&self, body: &mut JsonObject) -> ReadResult<()> {
         let user = self.user.as_str();
         let ephemeral = self.engine.ephemeral();
+        let rooms = self.presence_rooms()?;
         let shared = self.shared_presence_changes()?;
-        let mut changes = if shared.is_some() { BTreeMap::new() } else { self.presence_changes()? };
+        let mut changes = if shared.is_some() { BTreeMap::new() } else { self.presence_changes(&rooms)? };
         let own = self.since.is_none().then(|| user.to_owned());
-        for other in self.new_room_members()?.into_iter().chain(own) {
+        for other in self.new_room_members(&rooms)?.into_iter().chain(own) {
             if let Some(presence) = ephemeral.presence(&other) {
                 changes.insert(other, presence);
             }
         }
 
         let now_ms = self.engine.now_ms();
-        let rooms = self.reader.joined_rooms(user)?;
         let filter = &self.request.filter.presence;
         let ignored = self.view.ignored()?;
         let is_wanted = |other: &str| filter.matches("m.presence", other) && !ignored.contains(other);
@@ -58,6 +58,20 @@ impl ClassicContext<'_> {
             events.push(SharedPresence::new(presence).event(&other, now_ms)?);
         }
         put_events(body, "presence", &events.iter().map(|event| &**event).collect::<Vec<_>>())
+    }
+
+    /// Returns the rooms whose members' presence the client wants, sorted.
+    fn presence_rooms(&self) -> ReadResult<Vec<i64>> {
+        let joined = self.reader.joined_rooms(self.user.as_str())?;
+        let Some(members_max) = self.request.filter.presence_members_max else { return Ok(joined) };
+
+        let mut rooms = Vec::new();
+        for room in joined {
+            if self.reader.room_by_nid(room)?.is_some_and(|row| row.joined <= members_max) {
+                rooms.push(room);
+            }
+        }
+        Ok(rooms)
     }
 
     /// Returns all changes on the server since the client's token, unless that is old or they are too many.
@@ -84,12 +98,13 @@ impl ClassicContext<'_> {
 
     /// Returns the presence that changed since the client's token. Members of rooms that exceed [`CONTACTS_MAX`] are found
     /// only among the newest changes of the server.
-    fn presence_changes(&self) -> ReadResult<BTreeMap<String, Presence>> {
+    fn presence_changes(&self, rooms: &[i64]) -> ReadResult<BTreeMap<String, Presence>> {
         let (user, since) = (self.user.as_str(), self.ephemeral_since().unwrap_or(0));
         let ephemeral = self.engine.ephemeral();
         let mut changes = BTreeMap::new();
         if ephemeral.has_more_presence_changes(since, FEW_CHANGES) {
-            let (contacts, is_complete) = self.reader.contacts(user, CONTACTS_MAX)?;
+            let members_max = self.request.filter.presence_members_max.unwrap_or(u64::MAX);
+            let (contacts, is_complete) = self.reader.contacts(user, members_max, CONTACTS_MAX)?;
             for other in contacts.into_iter().chain([user.to_owned()]) {
                 if let Some(presence) = ephemeral.changed_presence(&other, since) {
                     changes.insert(other, presence);
@@ -99,7 +114,6 @@ impl ClassicContext<'_> {
                 return Ok(changes);
             }
         }
-        let rooms = self.reader.joined_rooms(user)?;
         for (other, presence) in ephemeral.presence_since(since, CHANGES_MAX) {
             if other == user
                 || changes.contains_key(&other)
@@ -112,13 +126,16 @@ impl ClassicContext<'_> {
     }
 
     /// Returns users with whom the user shares a room since the client's token.
-    fn new_room_members(&self) -> ReadResult<Vec<String>> {
+    fn new_room_members(&self, rooms: &[i64]) -> ReadResult<Vec<String>> {
         let mut users = Vec::new();
         let Some(since) = self.since else { return Ok(users) };
         if self.reader.are_room_members_unchanged(self.user.as_str(), since.seq)? {
             return Ok(users);
         }
         for own in self.reader.rooms_with_membership(self.user.as_str(), Membership::Join)? {
+            if rooms.binary_search(&own.room).is_err() {
+                continue;
+            }
             if own.since > self.after() {
                 let members = self.reader.members_with_membership(own.room, Membership::Join, MEMBERS_MAX)?;
                 users.extend(members.into_iter().map(|member| member.user));

@@ -241,9 +241,9 @@ impl Reader<'_> {
         )
     }
 
-    /// Returns the members of a user's smallest rooms, up to `limit` memberships, and whether these are all of the rooms. Users
-    /// appear once for each room.
-    pub fn contacts(&self, user: &str, limit: usize) -> Result<(Vec<String>, bool)> {
+    /// Returns the members of a user's smallest rooms, up to `limit` memberships, and whether these are all of the rooms with at
+    /// most `members_max` members. Users appear once for each room.
+    pub fn contacts(&self, user: &str, members_max: u64, limit: usize) -> Result<(Vec<String>, bool)> {
         let rooms = self.all(
             "SELECT r.nid, r.joined FROM members m INDEXED BY members_by_user JOIN rooms r ON r.nid = m.room \
              WHERE m.user = ?1 AND m.membership = 0 ORDER BY r.joined LIMIT ?2",
@@ -254,6 +254,9 @@ impl Reader<'_> {
             "SELECT user FROM members INDEXED BY members_by_kind WHERE room = ?1 AND membership = 0 LIMIT ?2";
         let mut users = Vec::new();
         for (room, joined) in rooms {
+            if joined as u64 > members_max {
+                break;
+            }
             if users.len() + joined > limit {
                 return Ok((users, false));
             }
