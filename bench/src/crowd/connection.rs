@@ -36,7 +36,8 @@ pub(super) struct Connection {
 /// Returns a path without its query, its prefix and its ids.
 fn route_of(method: &Method, path: &str) -> String {
     let path = path.split('?').next().unwrap_or_default();
-    let is_word = |part: &&str| part.bytes().all(|byte| byte.is_ascii_lowercase() || b"_-.".contains(&byte));
+    let is_letter = |byte: u8| byte.is_ascii_lowercase() || b"_-.".contains(&byte);
+    let is_word = |part: &&str| *part == "sendToDevice" || part.bytes().all(is_letter);
     let words = Vec::from_iter(path.split('/').skip(2).filter(|part| *part != "client").filter(is_word));
     format!("{method} {}", words.join("/"))
 }

@@ -9,7 +9,7 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
-use super::organisation::user_id;
+use super::organisation::{is_newcomer, user_id};
 use super::person::Person;
 use super::world::World;
 use crate::population::text;
@@ -17,16 +17,11 @@ use crate::population::text;
 const ADMIN: &str = "/_alphorn/admin/v1";
 const LINK: &str = "/#/enter/";
 
-const PEOPLE_PER_NEWCOMER: usize = 10;
+const MEMBERS_PER_REQUEST: usize = 200;
 
 /// How often a newcomer looks at her phone, and how long she waits for her message.
 const LOOK_INTERVAL: Duration = Duration::from_secs(1);
 const PATIENCE: Duration = Duration::from_secs(600);
-
-/// Returns true for a tenth of the people, who neither create rooms nor use sliding sync.
-pub(super) const fn is_newcomer(person: usize) -> bool {
-    person % PEOPLE_PER_NEWCOMER == 5
-}
 
 impl Person {
     /// As the administrator, lets the server send all newcomers their links.
@@ -34,7 +29,9 @@ impl Person {
         let group = self.connection.post(&format!("{ADMIN}/groups"), json!({ "name": "Newcomers" })).await?;
         let group = text(&group["group"], "group_id")?;
         let members = Vec::from_iter((0..world.people.len()).filter(|one| is_newcomer(*one)).map(user_id));
-        self.connection.post(&format!("{ADMIN}/groups/{group}/members"), json!({ "add": members })).await?;
+        for batch in members.chunks(MEMBERS_PER_REQUEST) {
+            self.connection.post(&format!("{ADMIN}/groups/{group}/members"), json!({ "add": batch })).await?;
+        }
 
         self.connection.put(&format!("{ALERTS}/entry"), json!({ "groups": [group], "hours": 1 })).await?;
         Ok(())

@@ -13,11 +13,11 @@ use super::DEHYDRATED_DEVICE;
 use super::connection::Connection;
 use super::deployment::Deployment;
 use super::keys::{self, MEGOLM, SigningKey};
-use super::newcomers::is_newcomer;
 use crate::population::{all, text};
 
 pub(super) const TEAM_SIZE: usize = 20;
 const DEPARTMENT_SIZE: usize = 200;
+const PEOPLE_PER_NEWCOMER: usize = 10;
 
 /// The person who administers the server, writes the announcements and raises the alerts.
 pub(super) const OFFICER: usize = 0;
@@ -52,6 +52,11 @@ pub(super) struct Organisation {
 
 pub(super) fn user_id(person: usize) -> String {
     format!("@person{person}:{SERVER_NAME}")
+}
+
+/// Returns true for a tenth of the people, who neither create rooms nor use sliding sync.
+pub(super) const fn is_newcomer(person: usize) -> bool {
+    person % PEOPLE_PER_NEWCOMER == 5
 }
 
 impl Organisation {

@@ -13,8 +13,7 @@ use tokio::time::{Instant, sleep};
 
 use super::DEHYDRATED_DEVICE;
 use super::keys;
-use super::newcomers::is_newcomer;
-use super::organisation::{OFFICER, RoomKind, SECRET, create_keys, user_id};
+use super::organisation::{OFFICER, RoomKind, SECRET, create_keys, is_newcomer, user_id};
 use super::person::Person;
 use super::world::World;
 use crate::population::text;
