@@ -14,7 +14,7 @@ fn download_path(uri: &str) -> String {
     format!("/_matrix/client/v1/media/download/test.localhost/{}", media_id(uri))
 }
 
-async fn patch(root: &User, path: &str, body: Value) -> alphorn_tests::Response {
+pub(crate) async fn patch(root: &User, path: &str, body: Value) -> alphorn_tests::Response {
     root.raw(Method::PATCH, path, &[], body.to_string().into()).await
 }
 

@@ -7,6 +7,7 @@ use alphorn_tests::{Response, Server, User, segment};
 use serde_json::{Value, json};
 
 use crate::admin_api::{ADMIN, administrator};
+use crate::administer_server::patch;
 
 const DAY: Duration = Duration::from_secs(86_400);
 
@@ -88,9 +89,13 @@ async fn a_link_and_her_name_let_a_newcomer_in_once_and_colleagues_never_see_her
     assert_eq!(json!([readiness["could_be_let_in"], readiness["signed_in"]]), json!([2, 1]));
     assert!(ward.codes_sent_to(1).is_empty());
 
+    patch(&ward.root, &format!("{ADMIN}/settings"), json!({ "organisation_name": "Hochmatt" }))
+        .await
+        .expect_ok();
     ward.open().await;
     let code = ward.wait_for_code(1, 1).await;
-    assert!(ward.providers.sms.messages("Wi-Fi: Staff\n").iter().all(|sms| sms.text.len() <= 160));
+    let text = ward.providers.sms.messages("Wi-Fi: Staff\n").remove(0).text;
+    assert!(text.starts_with("Hochmatt\n") && text.len() <= 160, "{text}");
     assert_eq!(ward.refusal(&code, "ben").await, "wrong_name");
     let session = ward.enter(&code, " Anna@Example.org ").await.expect_ok();
     assert_eq!(ward.refusal(&code, "anna").await, "invalid_link");

@@ -54,7 +54,7 @@ async function scene(world) {
     await phone.goto(`${world.server.url}/${fragment}`);
     await phone.getByLabel("Username or work e-mail").fill("otto");
     await button(phone, "Sign in").click();
-    await phone.getByText("This link is not for that name").waitFor();
+    await phone.getByText("That isn’t the username").waitFor();
     await lookAtBothWidths(phone, "entry-page");
     await phone.getByLabel("Username or work e-mail").fill("Nina");
     await button(phone, "Sign in").click();

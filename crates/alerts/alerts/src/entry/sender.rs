@@ -30,6 +30,9 @@ const MINUTE: Duration = Duration::from_secs(60);
 /// A gateway can deliver a message although it reports a failure.
 const FAILURES_MAX: u8 = 5;
 const ID_CHARS: usize = 24;
+/// The setting with the name that begins a message, so that it does not look like phishing.
+const ORGANISATION: &str = "organisation_name";
+const NAME_CHARS_MAX: usize = 40;
 /// The longest message has this many parts.
 const PARTS: u32 = 2;
 
@@ -147,10 +150,11 @@ async fn send(
     Addressee { user, number, before }: Addressee,
 ) -> anyhow::Result<()> {
     let reader_user = user.clone();
-    let language = alerts
-        .read(move |reader| Ok(reader.language_of(&reader_user)?))
-        .await?
-        .unwrap_or(alerts.settings.language);
+    let read = alerts
+        .read(move |reader| Ok((reader.language_of(&reader_user)?, reader.settings()?.remove(ORGANISATION))));
+    let (language, organisation) = read.await?;
+    let language = language.unwrap_or(alerts.settings.language);
+
     let (link, new) = new_link(alerts, opening, EntryState::Due);
     let (wrong_names, renewals, failures) =
         before.as_ref().map_or((0, 0, 0), |code| (code.wrong_names, code.renewals, code.failures));
@@ -162,10 +166,12 @@ async fn send(
 
     let (texts, own) = (Texts::of(language), EntryTexts::of(language));
     let wifi = (!opening.wifi.is_empty()).then(|| texts.labelled(own.wifi, &opening.wifi));
+    let sender = organisation.and_then(|name| Some(name.as_str()?.chars().take(NAME_CHARS_MAX).collect()));
+    let lines = sender.into_iter().chain(wifi).chain([texts.labelled(own.enter, &link)]);
     let envelope = Envelope {
         id: format!("entry{}", secret::alphanumeric(alerts.engine.entropy(), ID_CHARS)),
         to: number,
-        text: Vec::from_iter(wifi.into_iter().chain([texts.labelled(own.enter, &link)])).join("\n"),
+        text: Vec::from_iter(lines).join("\n"),
         lifetime: Some(Duration::from_millis(code.expires_at.saturating_sub(alerts.engine.now_ms()))),
         ..Envelope::default()
     };

@@ -80,7 +80,8 @@ fn describe(report: &Rehearsal) -> String {
     }
     if report.outside > 0 {
         summary += &format!(
-            "A text message could let in {} of the {} who are not signed in.\n",
+            "A text message could let in {} of the {} who are not signed in. To see who, open \
+             Admin > People > Invitations > Let people in.\n",
             report.could_be_let_in, report.outside
         );
     }

@@ -25,7 +25,7 @@ export function Columns({ own, findings, isStale, reload }: ColumnsProps) {
         const load = { "phones/offline": api.reachWithoutInternet, "rehearsal/offline": api.lastRehearsal }[line.id];
         const children = (
             <>
-                {line.id === "rehearsal/offline" && count > 0 && <RehearsalDetails reached={count} />}
+                {line.id === "rehearsal/offline" && people > 0 && <RehearsalDetails reached={count} />}
                 {load && people > count && <MissedPeople count={people - count} load={load} />}
             </>
         );
