@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { MatrixEvent, Room, RoomStateEvent, createClient } from "matrix-js-sdk";
 import { expect, test, vi } from "vitest";
 import { shownName } from "../src/client/people/namesakes.ts";
@@ -40,6 +41,7 @@ async function namesOf(members: Member[], elsewhere: Member[] = []): Promise<str
     const announced = new Promise((resolve) => sdk.once(RoomStateEvent.Events, resolve));
     vi.mocked(request).mockClear();
     names();
+    await setImmediate();
     if (vi.mocked(request).mock.calls.length > 0) await announced;
 
     return names();
