@@ -5,7 +5,7 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 
 if ! command -v node >/dev/null 2>&1 || ! command -v npm >/dev/null 2>&1; then
-  echo "error: the web client needs Node 20.19 or newer and npm; both come from https://nodejs.org" >&2
+  echo "error: the web client needs Node 26 or newer and npm; both come from https://nodejs.org" >&2
   exit 1
 fi
 

@@ -252,7 +252,9 @@ async fn they_can_be_delayed_and_survive_a_crash_and_a_rebuild() {
     let (mut server, anna, beat, room) = two_members().await;
     let path = room_path(&room, &format!("delayed_event/org.example.note/1?{DURATION}={HOUR_MS}"));
     anna.put(&path, json!({"delay_ms": 1, "content": {}})).await.expect_ok();
-    wait_until_sticky(&beat, &room, 1).await;
+    let path = room_path(&room, "delayed_event/org.example.note/2");
+    anna.put(&path, json!({"delay_ms": 1, "content": {}, DURATION: HOUR_MS})).await.expect_ok();
+    wait_until_sticky(&beat, &room, 2).await;
     anna.redact(&room, &stick(&anna, &room).await).await;
     let before = initial(&beat, &room).await;
 
@@ -271,5 +273,5 @@ async fn they_can_be_delayed_and_survive_a_crash_and_a_rebuild() {
     assert_eq!(initial(&beat, &room).await, before);
     let path = format!("/_matrix/client/v1/delayed_events/{}/send", leave["delay_id"].as_str().unwrap());
     server.post(&path, json!({})).await.expect_ok();
-    assert_eq!(initial(&beat, &room).await.len(), 2);
+    assert_eq!(initial(&beat, &room).await.len(), 3);
 }

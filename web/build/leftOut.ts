@@ -25,6 +25,8 @@ const INSTEAD: Record<string, string> = {
     "oauth/index.js": "export class OAuth2Error extends Error {} export const isValidAuthMetadata = () => false;",
     "oauth/tokenRefresher.js": "",
     "models/invites-ignorer.js": "export class IgnoredInvites {}",
+    // The client applies the lifetimes of messages itself.
+    "models/room-retention.js": "",
     "sliding-sync.js": "",
     "sliding-sync-sdk.js": "",
     "models/MSC3089TreeSpace.js": "",
@@ -34,6 +36,12 @@ const LIB = "/node_modules/matrix-js-sdk/lib/";
 /** It imports nothing but modules of Node, which it does not use in a browser. */
 const LIBOLM = "/@matrix-org/olm/olm.js";
 const EMPTY = "\0left-out";
+/**
+ * The SDK matches push rules with an engine of 40 kB, so that a server cannot send it slow patterns. This client comes from
+ * that server, and the patterns are the user's own, so the browser's engine is enough.
+ */
+const RE2 = "\0re2js";
+const NATIVE_RE2 = 'export const RE2JS = { CASE_INSENSITIVE: "i", compile: (text, flags) => new RegExp(text, flags) };';
 const EXPORTED = /^export (?:default )?(?:async )?(?:class|function\*?|const|let|var) (\w+)/gm;
 const LISTED = /^export \{([^}]*)\}/gm;
 
@@ -55,9 +63,13 @@ export function leftOut(): Plugin {
         name: "alphorn-left-out",
         enforce: "pre",
         apply: "build",
-        resolveId: (_source, importer) => (importer?.endsWith(LIBOLM) ? EMPTY : null),
+        resolveId(source, importer) {
+            if (source === "re2js") return RE2;
+            return importer?.endsWith(LIBOLM) ? EMPTY : null;
+        },
         load(id) {
             if (id === EMPTY) return "";
+            if (id === RE2) return NATIVE_RE2;
             const path = id.replaceAll("\\", "/").split("?")[0]!;
             const at = path.lastIndexOf(LIB);
             const instead = at < 0 ? undefined : INSTEAD[path.slice(at + LIB.length)];

@@ -95,7 +95,7 @@ await page.mouse.move(box.x + box.width / 2, box.y + box.height / 2);
 started = Date.now();
 let reported = EVENTS;
 let still = 0;
-for (let at = EVENTS; at > 5 && still < 200; ) {
+for (let at = EVENTS; at > 5 && still < 200;) {
     for (let turn = 0; turn < 10; turn++) await page.mouse.wheel(0, -2400);
     await page.waitForTimeout(16);
     const now = await firstSeen();

@@ -43,7 +43,7 @@ async function observe(page, work) {
 async function awaitAlert(member, hall) {
     const filter = JSON.stringify({ room: { not_rooms: [hall] }, presence: { types: [] } });
 
-    for (let since = ""; ; ) {
+    for (let since = ""; ;) {
         const response = await member
             .ask("GET", `/sync?timeout=30000&set_presence=offline&filter=${filter}${since}`)
             .catch((error) => {

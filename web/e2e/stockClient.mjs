@@ -9,14 +9,6 @@ const logger = { trace: ignore, debug: ignore, info: ignore, warn: ignore, error
 
 /** Signs in, and opens secret storage and the key backup with a recovery key. */
 export async function startStockClient(server, { name, password }, recoveryKey) {
-    // Node 20 lacks it.
-    Promise.withResolvers ??= () => {
-        const parts = {};
-        return Object.assign(parts, {
-            promise: new Promise((resolve, reject) => Object.assign(parts, { resolve, reject })),
-        });
-    };
-
     const session = await createClient({ baseUrl: server.api }).loginRequest({
         type: "m.login.password",
         identifier: { type: "m.id.user", user: name },

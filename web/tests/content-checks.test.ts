@@ -1,5 +1,5 @@
 /** The detectors and rules that the client checks before it sends. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
     type Detector,

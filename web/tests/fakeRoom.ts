@@ -104,7 +104,7 @@ export class FakeRoom {
         const isBack = query.get("dir") === "b";
         const chunk: Raw[] = [];
         let at = Number(query.get("from")!.slice(1));
-        for (let left = Number(query.get("limit")); left > 0 && at !== (isBack ? 0 : this.events.length); ) {
+        for (let left = Number(query.get("limit")); left > 0 && at !== (isBack ? 0 : this.events.length);) {
             const event = this.events[isBack ? --at : at++]!;
             if (isWanted(event)) left--;
             if (isWanted(event) && !this.isHidden(event)) chunk.push(structuredClone(event));

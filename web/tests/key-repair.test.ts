@@ -8,7 +8,7 @@ import {
     DecryptionSettings,
     TrustRequirement,
 } from "@matrix-org/matrix-sdk-crypto-wasm";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { isOfMegolmSession } from "../src/client/encryption/primitives.ts";
 import { digitsOf, identityCode } from "../src/client/keyring/repair/identityCode.ts";

@@ -1,6 +1,6 @@
 // @vitest-environment jsdom
 /** Formatting must not change the meaning of a text. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { formatMarkdown } from "../src/model/markdown.ts";
 import { processorMs } from "./processorTime.ts";

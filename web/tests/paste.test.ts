@@ -1,5 +1,5 @@
 // @vitest-environment jsdom
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import { escapeHtml, formatMarkdown } from "../src/model/markdown.ts";
 import { convertClipboard } from "../src/views/composer/paste/paste.ts";

@@ -1,7 +1,7 @@
 /** History recovery: two officers open what nobody can open alone, and nobody can exchange anything on the way. */
 import { Aes256Gcm, CipherSuite, DhkemP256HkdfSha256, HkdfSha256 } from "@hpke/core";
 import { ed25519 } from "@noble/curves/ed25519.js";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import type { OpenRequestResponse } from "../src/client/encryption/recovery/api.ts";
 import {

@@ -24,16 +24,6 @@ import { StoredValue } from "../src/client/storedValue.ts";
 import { KeySharing } from "../src/client/sdk/keySharing.ts";
 import { shareKeysInParts } from "../src/client/sdk/keyInParts.ts";
 
-// Node 20 lacks it.
-Object.assign(Promise, {
-    withResolvers() {
-        const parts = {};
-        return Object.assign(parts, {
-            promise: new Promise((resolve, reject) => Object.assign(parts, { resolve, reject })),
-        });
-    },
-});
-
 const ME = "@anna:test";
 const ENCRYPTION = {
     type: "m.room.encryption",

@@ -1,5 +1,5 @@
 /** Splitting long texts. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { messageContent } from "../src/model/compose.ts";
 import { jsonBytes, CONTENT_BYTES_MAX, splitText } from "../src/model/splitText.ts";

@@ -1,6 +1,5 @@
 import { type ISyncResponse, SyncAccumulator } from "matrix-js-sdk/lib/sync-accumulator";
 import { expect, it } from "vitest";
-import { keepStickyEvents } from "../src/client/sdk/stickyEvents.ts";
 
 it("a sticky event is still stored when messages have displaced it from the timeline", () => {
     const message = { event_id: "$message", type: "m.room.message", origin_server_ts: Date.now(), content: {} };
@@ -9,7 +8,6 @@ it("a sticky event is still stored when messages have displaced it from the time
     for (const event of [sticky, message]) {
         const timeline = { events: [event], prev_batch: "p" };
         const response = { next_batch: "n", rooms: { join: { "!r": { timeline } } } } as unknown as ISyncResponse;
-        keepStickyEvents(response);
         store.accumulate(response);
     }
     expect(store.getJSON().roomsData.join["!r"]?.msc4354_sticky?.events).toEqual([sticky]);

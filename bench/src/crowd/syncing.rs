@@ -149,9 +149,7 @@ impl Person {
     async fn poll_classic(&self, world: &Rc<World>, since: &mut Option<String>) -> Result<()> {
         let filter = if since.is_some() { &*LATER_FILTER } else { &*FIRST_FILTER };
         let token = since.as_ref().map(|since| format!("&since={since}")).unwrap_or_default();
-        let path = format!(
-            "sync?filter={filter}&timeout={TIMEOUT_MS}&org.matrix.msc4222.use_state_after=true{token}"
-        );
+        let path = format!("sync?filter={filter}&timeout={TIMEOUT_MS}&use_state_after=true{token}");
         let response = self.connection.send(Method::GET, &path, Bytes::new()).await?;
         let sync: ClassicResponse =
             serde_json::from_slice(&response.bytes).with_context(|| response.summary())?;

@@ -147,7 +147,7 @@ export class Ward {
         );
 
         const events = [];
-        for (let from = ""; from !== undefined; ) {
+        for (let from = ""; from !== undefined;) {
             const page = await this.site.api("GET", `/rooms/${roomId}/messages?dir=f&limit=100&from=${from}`, token);
             events.push(...page.chunk.map((event) => event.event_id));
             from = page.end;

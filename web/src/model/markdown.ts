@@ -69,7 +69,7 @@ interface Line {
 
 function linesOf(text: string): Line[] {
     const lines: Line[] = [];
-    for (let from = 0; from <= text.length; ) {
+    for (let from = 0; from <= text.length;) {
         const end = text.indexOf("\n", from);
         const to = end === -1 ? text.length : end;
         lines.push({ from, to });
@@ -89,7 +89,7 @@ function blocks(source: Source): string {
         if (plain.length > 0) parts.push(plain.join("<br>"));
         plain = [];
     };
-    for (let at = 0; at < lines.length; ) {
+    for (let at = 0; at < lines.length;) {
         const { html, next } =
             codeBlock(source, lines, at) ?? table(source, lines, at) ?? markedLines(source, lines, at);
         if (html === null) plain.push(...lines.slice(at, next).map(({ from, to }) => inline(source, from, to, "")));
@@ -186,7 +186,7 @@ function inline(source: Source, from: number, to: number, open: string): string 
     const { text, whole } = source;
     let html = "";
     let plain = from;
-    for (let at = from; at < to; ) {
+    for (let at = from; at < to;) {
         const part = whole.get(at);
         const found = part && part.to <= to ? null : markedText(source, at, from, to, open);
         if (part?.href && part.to <= to) {
@@ -245,7 +245,7 @@ function markedText(
 
 /** The next mark that is not within a word, as in 3*500 and snake_case. */
 function closingMark({ text, whole }: Source, from: number, to: number, mark: string): number {
-    for (let at = from; at < to; ) {
+    for (let at = from; at < to;) {
         const length = runLength(text, at, to);
         const part = mark === "`" ? undefined : whole.get(at);
         if (part && part.to > at) at = part.to;

@@ -135,7 +135,7 @@ export function webmToOgg(webm: Uint8Array, serial: number): { bytes: Uint8Array
     const pages = [page([head ?? plainHead()], 0, serial, 0, 2), page([tags()], 0, serial, 1, 0)];
     let granule = 0;
     let number = 2;
-    for (let at = 0; at < packets.length; ) {
+    for (let at = 0; at < packets.length;) {
         const some: Uint8Array[] = [];
         let segments = 0;
         while (at < packets.length && some.length < PER_PAGE) {

@@ -85,7 +85,7 @@ export function highlightedParts(text: string, words: readonly string[], around 
     const start = first > around ? first - Math.floor(around / 2) : 0;
     const end = Math.min(chars.length, start + around * 3);
     const pieces: TextPart[] = start > 0 ? [{ text: "…", hit: false }] : [];
-    for (let index = start; index < end; ) {
+    for (let index = start; index < end;) {
         const hit = marked[index] === 1;
         let stop = index;
         while (stop < end && (marked[stop] === 1) === hit) stop++;

@@ -67,7 +67,7 @@ function reader(bytes: Bytes): (size: number) => number {
 
 function boxesOf(bytes: Bytes): Box[] {
     const boxes: Box[] = [];
-    for (let rest = bytes; rest.length >= HEADER_BYTES; ) {
+    for (let rest = bytes; rest.length >= HEADER_BYTES;) {
         const size = reader(rest)(U32);
         const isLarge = size === LARGE_SIZE;
         const start = isLarge ? HEADER_BYTES + U64 : HEADER_BYTES;

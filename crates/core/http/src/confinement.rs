@@ -25,6 +25,7 @@ const PERMITTED: &[(&str, &str)] = &[
     ("GET", "unstable/org.matrix.msc4143/rtc/transports"),
     ("POST", "unstable/org.matrix.msc4140/delayed_events/*"),
     ("POST", "unstable/org.matrix.msc4140/delayed_events/*/*"),
+    ("PUT", "unstable/org.matrix.msc4140/rooms/ROOM/delayed_event/org.matrix.msc3401.call.member/*"),
     ("POST", "v3/rooms/ROOM/join"),
     ("POST", "v3/rooms/ROOM/leave"),
     ("GET", "v3/rooms/ROOM/members"),
@@ -110,6 +111,12 @@ mod tests {
             ("POST", "v3/rooms/!a:x/members", false),
             ("GET", "v3/rooms/!a:x/members/more", false),
             ("PUT", "v3/rooms/!a:x/state/m.room.member/@me:x", false),
+            (
+                "PUT",
+                "unstable/org.matrix.msc4140/rooms/!a:x/delayed_event/org.matrix.msc3401.call.member/1",
+                true,
+            ),
+            ("PUT", "unstable/org.matrix.msc4140/rooms/!a:x/delayed_event/m.room.message/1", false),
             ("GET", "v3/sync/../profile", false),
         ] {
             assert_eq!(is_permitted(method, &format!("/_matrix/client/{path}"), "!a:x"), expected, "{path}");

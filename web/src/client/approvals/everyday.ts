@@ -46,7 +46,7 @@ export async function chatWith(
     }
     const id = await createRoom(sdk, { name, invite: colleagues, encrypted: true, joinAccess: "invited", space: null });
     // The message is encrypted for the members that this device knows.
-    for (const end = Date.now() + ROOM_TIMEOUT_MS; !has(sdk.getRoom(id), colleagues); ) {
+    for (const end = Date.now() + ROOM_TIMEOUT_MS; !has(sdk.getRoom(id), colleagues);) {
         if (Date.now() > end) throw new Failure("offline");
         await new Promise((resolve) => setTimeout(resolve, POLL_MS));
         await sdk.getRoom(id)?.loadMembersIfNeeded();

@@ -32,6 +32,7 @@ import { serverOf, type SiteList } from "../../model/sites.ts";
 import { Store, throttle, type Readable } from "../../model/store.ts";
 import { toFailure, type FailureKind } from "../failures.ts";
 import { sleep } from "../sdk/crypto.ts";
+import { readUnstableMembers } from "../sdk/stickyMembers.ts";
 import { CallToken, callTransport, type CallTransport } from "./callAccess.ts";
 import { CallKeys } from "./callKeys.ts";
 import { orderOf, type CallOrder, type OrderState } from "./callOrder.ts";
@@ -154,6 +155,7 @@ export class ActiveCall extends Store<ActiveCallState> {
 
         this.order = orderOf(sdk, this.#room);
         this.#order = this.order.getSnapshot();
+        readUnstableMembers();
         this.#session = MatrixRTCSession.sessionForSlot(direct ? withLeaveReasons(sdk, roomId) : sdk, this.#room, SLOT);
         // Everybody in the room can read unencrypted messages, so the call is no secret either.
         this.#keys = this.#room.hasEncryptionStateEvent() ? new CallKeys() : null;
@@ -320,16 +322,11 @@ export class ActiveCall extends Store<ActiveCallState> {
     /** Tells the room that this device takes part. The SDK also invites the others. */
     #announce(transport: CallTransport, video: boolean, announce: JoinOptions["announce"]): void {
         const focus = { ...transport, livekit_alias: this.roomId };
-        // Otherwise, other clients would expect this device at the server of the first participant.
-        const spansServers = [...this.#room.getJoinedMembers(), ...this.#room.getMembersWithMembership("invite")].some(
-            (member) => !this.#isLocal(member.userId),
-        );
         const notification = announce ?? (this.direct ? "ring" : "notification");
 
-        this.#session.joinRTCSession(
+        this.#session.join(
             { userId: this.sdk.getSafeUserId(), deviceId: this.sdk.getDeviceId()!, memberId: crypto.randomUUID() },
-            spansServers ? [] : [focus],
-            spansServers ? focus : undefined,
+            [focus],
             {
                 callIntent: video ? "video" : "audio",
                 notificationType: notification === "none" ? undefined : notification,
@@ -489,7 +486,7 @@ export class ActiveCall extends Store<ActiveCallState> {
         this.talk.stop();
         this.media.stop();
         this.#token.stop();
-        await this.#session.leaveRoomSession(LEAVE_TIMEOUT_MS).catch(logged("activeCall", false));
+        await this.#session.leave(LEAVE_TIMEOUT_MS).catch(logged("activeCall", false));
         await this.#session.stop();
         this.#keys?.stop();
     }

@@ -38,7 +38,7 @@ export async function importBackup(
     const result = { imported: 0, damaged: 0 };
     try {
         for (const [room_id, { sessions }] of Object.entries(rooms)) {
-            for (const remaining = Object.entries(sessions); remaining.length > 0; ) {
+            for (const remaining = Object.entries(sessions); remaining.length > 0;) {
                 const entries = remaining.splice(0, KEYS_AT_ONCE);
                 const keys = await decryptor.decryptSessions(Object.fromEntries(entries));
                 const count = await importKeys(

@@ -132,7 +132,7 @@ export function sanitise(html: string, names: NameOf = () => null, hiddenWords =
             ALLOW_ARIA_ATTR: false,
             RETURN_DOM_FRAGMENT: true,
         });
-        if (depth(clean) > DEPTH_MAX) return null;
+        if (!clean || depth(clean) > DEPTH_MAX) return null;
         linkPlainUrls(clean);
         for (const table of clean.querySelectorAll("table")) {
             mergeCells(table);

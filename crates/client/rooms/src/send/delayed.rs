@@ -122,6 +122,9 @@ struct Body {
     delay_ms: u64,
     state_key: Option<String>,
     content: RawJson,
+    /// Older clients have this in the query.
+    #[serde(rename = "org.matrix.msc4354.sticky_duration_ms")]
+    sticky_duration_ms: Option<u64>,
 }
 
 async fn schedule_event(
@@ -132,7 +135,8 @@ async fn schedule_event(
     JsonBody(body): JsonBody<Body>,
 ) -> Result {
     let transaction = Some(transaction(&client, id)?.id);
-    let Body { delay_ms, state_key, content } = body;
+    let Body { delay_ms, state_key, content, sticky_duration_ms } = body;
+    let query = SendQuery { sticky_duration_ms: sticky_duration_ms.or(query.sticky_duration_ms), ..query };
     let sticky_ms = query.sticky_ms(&event_type)?;
     let event = NewDelayedEvent { event_type, state_key, content, delay_ms, sticky_ms, transaction };
     schedule(&app, &client, room, event).await

@@ -71,7 +71,7 @@ function splitRows(text: string, separator: string, firstLine: number, rowsMax =
     const rows: TableRow[] = [];
     let line = firstLine;
     let row: TableRow = { line, cells: [] };
-    for (let at = 0; at <= text.length && rows.length < rowsMax; ) {
+    for (let at = 0; at <= text.length && rows.length < rowsMax;) {
         const { cell, end } = quotedCell(text, at, separator) ?? plainCell(text, at, separator);
         row.cells.push(cell.trim());
         if (cell.includes("\n")) line += cell.split("\n").length - 1;

@@ -92,7 +92,7 @@ export function withTablesOfTabs(text: string): string | null {
     let result = "";
     let hasTable = false;
 
-    for (let start = 0; start < lines.length; ) {
+    for (let start = 0; start < lines.length;) {
         const part = lines.slice(start, hasTabs(lines[start]!) ? endOfTable(lines, start) : start + 1);
         start += part.length;
 
