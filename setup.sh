@@ -78,8 +78,8 @@ if ! need cargo; then
   echo "error: cargo is not in PATH: install Rust from https://rustup.rs" >&2
   exit 1
 fi
-if ! need node || ! need npm || ! printf '%s\n' v20.19 "$(node --version)" | sort --check=quiet --version-sort; then
-  echo "error: the web client needs Node 20.19 or newer and npm: https://nodejs.org" >&2
+if ! need node || ! need npm || ! printf '%s\n' v26 "$(node --version)" | sort --check=quiet --version-sort; then
+  echo "error: the web client needs Node 26 or newer and npm: https://nodejs.org" >&2
   exit 1
 fi
 if need rustup; then

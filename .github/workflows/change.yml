@@ -17,7 +17,7 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     container:
-      image: rust:1.95.0-bookworm
+      image: rust:1.100.1-bookworm
       # The tests create namespaces and mounts.
       options: --privileged --init
     steps:

@@ -18,7 +18,7 @@ jobs:
         share: [1, 2, 3, 4, 5, 6, 7, 8]
     runs-on: ubuntu-24.04
     container:
-      image: rust:1.95.0-bookworm
+      image: rust:1.100.1-bookworm
       # The tests create namespaces and mounts.
       options: --privileged --init
     steps:
@@ -42,7 +42,7 @@ jobs:
     needs: windows
     runs-on: ubuntu-24.04
     container:
-      image: rust:1.95.0-bookworm
+      image: rust:1.100.1-bookworm
       # The tests create namespaces and mounts.
       options: --privileged --init
     steps:

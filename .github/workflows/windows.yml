@@ -12,7 +12,7 @@ jobs:
   build:
     runs-on: windows-2022
     env:
-      RUSTUP_TOOLCHAIN: 1.95.0
+      RUSTUP_TOOLCHAIN: 1.100.1
     defaults:
       run:
         shell: bash

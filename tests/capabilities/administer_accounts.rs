@@ -19,7 +19,6 @@ fn ids(page: &Value) -> Vec<&str> {
 }
 
 /// Reads all pages of a list, with two entries each.
-#[expect(clippy::panic, reason = "a list that does not end fails the test")]
 async fn list_people(root: &User, query: &str) -> Vec<String> {
     let (mut all, mut from) = (Vec::new(), String::new());
     for _ in 0..50 {

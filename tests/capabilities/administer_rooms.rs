@@ -10,7 +10,6 @@ fn room_path(room: &str, rest: &str) -> String {
     format!("{ADMIN}/rooms/{}{rest}", segment(room))
 }
 
-#[expect(clippy::panic, reason = "a list that does not end fails the test")]
 async fn list_rooms(root: &User, query: &str) -> Vec<String> {
     let (mut all, mut from) = (Vec::new(), String::new());
     for _ in 0..20 {

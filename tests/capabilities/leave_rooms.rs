@@ -8,7 +8,7 @@
 use std::collections::BTreeSet;
 
 use alphorn_tests::{Server, User, http::segment, user::room_path};
-use rand::{Rng as _, SeedableRng as _, rngs::StdRng, seq::IndexedRandom as _};
+use rand::{RngExt as _, SeedableRng as _, rngs::StdRng, seq::IndexedRandom as _};
 use serde_json::{Value, json};
 
 /// Default number of histories.

@@ -2,8 +2,6 @@
 //!
 //! A module is named after the activity (`send_messages`), a test after what must be true.
 
-#![expect(clippy::unwrap_used, reason = "a failed helper function fails the test")]
-
 mod admin_api;
 mod administer_accounts;
 mod administer_registration_tokens;

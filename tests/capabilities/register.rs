@@ -2,7 +2,7 @@
 
 use alphorn_tests::server::{PASSWORD, SERVER_NAME, SHARED_SECRET};
 use alphorn_tests::{Response, Server, User, segment};
-use hmac::{Hmac, Mac};
+use hmac::{Hmac, KeyInit as _, Mac};
 use serde_json::{Value, json};
 use sha1::Sha1;
 
@@ -110,7 +110,6 @@ async fn users_cannot_register_if_registration_is_closed() {
 }
 
 /// Returns the request body for a registration with the shared secret, including its MAC.
-#[expect(clippy::expect_used, reason = "HMAC accepts keys of any length")]
 fn admin_registration(nonce: &Value, name: &str, admin: bool, secret: &str) -> Value {
     let nonce = nonce["nonce"].as_str().unwrap_or_default();
     let mut mac = Hmac::<Sha1>::new_from_slice(secret.as_bytes()).expect("a key of any length is valid");

@@ -7,7 +7,7 @@ mod outgoing;
 use std::time::Duration;
 
 use alphorn_tests::{Client, Response, Server, User, segment};
-use hmac::{Hmac, Mac as _};
+use hmac::{Hmac, KeyInit as _, Mac as _};
 use http::{HeaderMap, Method, Request};
 use http_body_util::BodyExt as _;
 use hyper::{body::Incoming, server::conn::http1, service::service_fn};

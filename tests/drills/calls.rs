@@ -1,5 +1,4 @@
 //! A call of six people on three nodes, of which one is killed.
-#![expect(clippy::unwrap_used, reason = "a failed helper function fails the test")]
 
 use std::collections::HashMap;
 use std::net::SocketAddr;

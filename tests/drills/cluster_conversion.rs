@@ -35,7 +35,6 @@ async fn file_size(user: &User, uri: &str) -> usize {
 }
 
 /// Waits until a record contains expired content.
-#[expect(clippy::unwrap_used, reason = "helper of a test")]
 async fn wait_for_expiry(server: &Server) {
     let end = std::time::Instant::now() + std::time::Duration::from_secs(60);
     let folder = tempfile::tempdir().unwrap();

@@ -11,7 +11,6 @@ use serde_json::{Value, json};
 use crate::nats::client::NatsClient;
 
 /// Returns the next message whose body contains a text.
-#[expect(clippy::panic, reason = "a missing message fails the test")]
 async fn next_message_containing(
     client: &mut NatsClient,
     number: u64,

@@ -1,8 +1,6 @@
 //! Tests of the NATS servers that cluster tests use: what they acknowledged survives kills, pauses and
 //! restarts. These tests do not involve Alphorn itself.
 
-#![expect(clippy::unwrap_used, reason = "a failed setup fails the test")]
-
 pub(crate) mod client;
 mod documented;
 

@@ -21,7 +21,6 @@ fn refusal(output: &Output) -> String {
     String::from_utf8_lossy(&output.stderr).into_owned()
 }
 
-#[expect(clippy::panic, reason = "helper of a test")]
 fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_else(|| panic!("expected a string, found {value}"))
 }
@@ -202,7 +201,6 @@ pub(crate) async fn start_standby(machines: &mut Machines, machine: usize) {
 }
 
 /// Sends messages to a new room until `work` ends. NATS stops a mirror if one arrives while it gets more replicas.
-#[expect(clippy::unwrap_used, reason = "helper of a test")]
 async fn write_while(writer: User, work: impl Future) {
     let room = writer.create_room(json!({})).await;
     let (stop, stopped) = tokio::sync::watch::channel(false);

@@ -1,7 +1,5 @@
 //! The log servers of all sites lose old records by themselves, but none that a node or the backup lacks.
 
-#![expect(clippy::unwrap_used, reason = "a failure of the helpers fails the test")]
-
 use std::time::Duration;
 
 use alphorn_tests::User;

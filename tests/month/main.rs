@@ -4,8 +4,6 @@
 //! [`promises`] calculate what the manual promises, and at which times that changes. The [`simulation`] moves the clock
 //! from one such time to the next, where it lets the actors work and the [`observer`] check.
 
-#![expect(clippy::unwrap_used, reason = "a failed helper function fails the test")]
-
 mod actors;
 mod calendar;
 mod chats;

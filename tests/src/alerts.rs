@@ -1,6 +1,6 @@
 //! What tests of alerts share: providers, people with addresses, and what a Matrix client sees.
 
-#![expect(clippy::unwrap_used, reason = "a failed helper function fails the test")]
+#![cfg_attr(not(test), expect(clippy::unwrap_used, reason = "a failed helper function fails the test"))]
 
 pub mod ari;
 pub mod asterisk;

@@ -1,6 +1,6 @@
 //! Everything that one person can issue or own, and whether it still works.
 
-#![expect(clippy::unwrap_used, reason = "a failed helper function fails the test")]
+#![cfg_attr(not(test), expect(clippy::unwrap_used, reason = "a failed helper function fails the test"))]
 
 use std::collections::BTreeSet;
 

@@ -200,7 +200,7 @@ pub struct Response {
     pub bytes: Bytes,
 }
 
-#[expect(clippy::panic, reason = "these are the assertions of tests")]
+#[cfg_attr(not(test), expect(clippy::panic, reason = "these are the assertions of tests"))]
 impl Response {
     /// Returns the body as JSON, or `null` if it is not valid JSON.
     #[must_use]

@@ -1,6 +1,9 @@
 //! A stand-in for the WebSocket of the ntfy app or of a browser.
 
-#![expect(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test fails by panicking")]
+#![cfg_attr(
+    not(test),
+    expect(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test fails by panicking")
+)]
 
 use std::net::SocketAddr;
 use std::time::Duration;

@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU16, Ordering};
 
-use rand::Rng as _;
+use rand::RngExt as _;
 use tokio::net::TcpSocket;
 
 /// Below the range of ports for outgoing connections. Otherwise, a client that repeatedly connects to a
@@ -22,7 +22,7 @@ pub(crate) fn find_free<const COUNT: usize>() -> std::io::Result<[SocketAddr; CO
         if found.len() == COUNT {
             break;
         }
-        let port = NEXT.fetch_update(Ordering::Relaxed, Ordering::Relaxed, next_port).unwrap_or_default();
+        let port = NEXT.try_update(Ordering::Relaxed, Ordering::Relaxed, next_port).unwrap_or_default();
         let address = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), port);
         if is_free(address)? {
             found.push(address);

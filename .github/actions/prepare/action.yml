@@ -9,7 +9,7 @@ runs:
   steps:
     - uses: actions/setup-node@v5
       with:
-        node-version: 20.20.2
+        node-version: 26.15.1
     - uses: mamba-org/setup-micromamba@v2
       with:
         init-shell: none

@@ -19,7 +19,6 @@ use std::io::Write as _;
 use std::process::ExitCode;
 
 /// Runs the command that the arguments of the process name.
-#[must_use]
 pub fn run() -> ExitCode {
     alphorn_host::os::restore_name();
     alphorn_store::register_table_sets(features::TABLES);

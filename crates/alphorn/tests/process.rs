@@ -56,7 +56,7 @@ fn tls_get(server: &Running, protocols: &[&[u8]]) -> Result<(Option<Vec<u8>>, St
     let authority = CertificateDer::from_pem_file(server.data_dir().join("tls/ca.pem")).unwrap();
     let mut roots = rustls::RootCertStore::empty();
     roots.add(authority).unwrap();
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = Arc::new(alphorn_egress::tls_provider());
     let mut config = rustls::ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .unwrap()

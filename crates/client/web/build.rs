@@ -51,9 +51,7 @@ fn build_client(web: &Path, out: &Path) -> io::Result<PathBuf> {
 
     let status = Command::new("bash").arg(copy.join("build.sh")).stdout(io::stderr()).status()?;
     if !status.success() {
-        return Err(io::Error::other(
-            "cannot build the web client, which needs Node.js 20.19 or later and npm",
-        ));
+        return Err(io::Error::other("cannot build the web client, which needs Node.js 26 or later and npm"));
     }
     Ok(copy.join("dist"))
 }

@@ -18,7 +18,7 @@ impl<'a> Desktop<'a> {
     }
 
     fn path(&self) -> String {
-        format!("{ALERTS}/desktops/{:x}", Sha256::digest(&self.1))
+        format!("{ALERTS}/desktops/{}", hex::encode(Sha256::digest(&self.1)))
     }
 
     async fn post(&self, path: &str, body: Value) -> Response {

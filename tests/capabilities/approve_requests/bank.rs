@@ -18,7 +18,7 @@ pub(super) const TEXT: &str = "Payment to Müller AG\nCHF 14 280.00";
 const TOKEN: &str = "the-token-of-the-ledger-with-enough-characters";
 
 pub(crate) fn sha256(text: &str) -> String {
-    format!("{:x}", Sha256::digest(text))
+    hex::encode(Sha256::digest(text))
 }
 
 pub(crate) fn payload(jws: &Value) -> Value {

@@ -22,7 +22,6 @@ fn device_file(archive: &Archive) -> Value {
 }
 
 /// Returns true if somebody with the archiver's disk can decrypt a to-device message.
-#[expect(clippy::panic, reason = "a helper of tests")]
 fn disk_opens(archive: &Archive, sent: &Value) -> bool {
     let only = |object: &Value| object.as_object().unwrap().values().next().unwrap().clone();
     let message: OlmMessage = serde_json::from_value(only(&only(sent)["ciphertext"])).unwrap();

@@ -5,7 +5,7 @@ use std::{net::SocketAddr, sync::Arc};
 use alphorn_tests::alerts::{ALERTS, Providers, until};
 use alphorn_tests::{Server, User, smtp::SmtpServer};
 use rustls::pki_types::{CertificateDer, pem::PemObject as _};
-use rustls::{ClientConfig, RootCertStore, crypto::ring};
+use rustls::{ClientConfig, RootCertStore};
 use serde_json::Value;
 use tokio::io::{
     AsyncBufReadExt as _, AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, BufReader,
@@ -87,7 +87,7 @@ impl House {
 
         let mut roots = RootCertStore::empty();
         roots.add(CertificateDer::from_pem_file(self.server.data_dir().join("tls/ca.pem")).unwrap()).unwrap();
-        let config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+        let config = ClientConfig::builder_with_provider(Arc::new(alphorn_egress::tls_provider()))
             .with_safe_default_protocol_versions()
             .unwrap()
             .with_root_certificates(roots)

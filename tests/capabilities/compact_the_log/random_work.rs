@@ -2,7 +2,7 @@
 
 use alphorn_tests::user::{new_transaction_id, room_path};
 use alphorn_tests::{Server, User, segment};
-use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
+use rand::{RngExt as _, SeedableRng as _, rngs::StdRng};
 use serde_json::{Map, Value, json};
 
 const API: &str = "/_matrix/client/v3";

@@ -74,7 +74,7 @@ async fn start_old_site(respond: impl Fn(&str) -> Response + Send + Sync + 'stat
     let authority = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&authority, certified.cert.pem()).unwrap();
     let key = PrivatePkcs8KeyDer::from(certified.signing_key.serialize_der());
-    let tls = rustls::ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
+    let tls = rustls::ServerConfig::builder_with_provider(Arc::new(alphorn_egress::tls_provider()));
     let tls = tls.with_safe_default_protocol_versions().unwrap().with_no_client_auth();
     let tls = tls.with_single_cert(vec![certified.cert.der().clone()], key.into()).unwrap();
     let (listener, paths) = (TcpListener::bind("127.0.0.1:0").await.unwrap(), Arc::default());

@@ -66,7 +66,7 @@ async fn a_refused_message_does_not_hold_back_the_others() {
     let authority = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&authority, certified.cert.pem()).unwrap();
     let key = PrivatePkcs8KeyDer::from(certified.signing_key.serialize_der());
-    let tls = rustls::ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
+    let tls = rustls::ServerConfig::builder_with_provider(Arc::new(alphorn_egress::tls_provider()));
     let tls = tls.with_safe_default_protocol_versions().unwrap().with_no_client_auth();
     let tls = tls.with_single_cert(vec![certified.cert.der().clone()], key.into()).unwrap();
     let (listener, receiver) =

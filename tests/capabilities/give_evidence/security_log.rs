@@ -30,7 +30,7 @@ impl Collector {
         let certified = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
         let (file, key) = (NamedTempFile::new().unwrap(), certified.signing_key.serialize_der());
         std::fs::write(file.path(), certified.cert.pem()).unwrap();
-        let config = ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
+        let config = ServerConfig::builder_with_provider(Arc::new(alphorn_egress::tls_provider()));
         let config = config.with_safe_default_protocol_versions().unwrap().with_no_client_auth();
         let config =
             config.with_single_cert(vec![certified.cert.der().clone()], PrivateKeyDer::Pkcs8(key.into()));

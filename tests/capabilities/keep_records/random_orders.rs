@@ -2,7 +2,7 @@
 //! stays. `ALPHORN_HOLD_ORDERS` sets the number of orders, and `ALPHORN_HOLD_SEED` repeats their steps.
 
 use alphorn_tests::{User, binary::environment};
-use rand::{Rng as _, SeedableRng as _, rngs::StdRng, seq::SliceRandom as _};
+use rand::{RngExt as _, SeedableRng as _, rngs::StdRng, seq::SliceRandom as _};
 use serde_json::json;
 
 use super::{ADMIN, Attachment, Office, expire, has_message, segment, stream};

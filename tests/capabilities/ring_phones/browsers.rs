@@ -5,7 +5,7 @@ use alphorn_tests::{Response, Server, User, phone::Phone};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use http::Method;
 use serde_json::{Value, json};
-use web_push_native::p256::{SecretKey, elliptic_curve::sec1::ToEncodedPoint as _};
+use web_push_native::p256::{SecretKey, elliptic_curve::sec1::ToSec1Point as _};
 
 use super::chat;
 use crate::ring_people::{enter_call, hang_up, new_chat};
@@ -20,7 +20,7 @@ fn key() -> SecretKey {
 fn web_pusher(url: &str) -> Value {
     json!({
         "kind": "io.alphorn.webpush", "app_id": "web", "lang": "en", "app_display_name": "Web", "device_display_name": "Desk",
-        "pushkey": URL_SAFE_NO_PAD.encode(key().public_key().to_encoded_point(false)),
+        "pushkey": URL_SAFE_NO_PAD.encode(key().public_key().to_sec1_point(false)),
         "data": {"url": url, "auth": URL_SAFE_NO_PAD.encode(AUTH)},
     })
 }
@@ -51,7 +51,7 @@ async fn receive(browser: &mut Phone) -> Value {
     assert_eq!(browser.next().await, json!({}));
     let bytes = URL_SAFE_NO_PAD.decode(update["data"].as_str().unwrap()).unwrap();
     assert!(bytes.len() <= 4_096);
-    serde_json::from_slice(&web_push_native::decrypt(bytes, &key(), &AUTH.into()).unwrap()).unwrap()
+    serde_json::from_slice(&web_push_native::decrypt(bytes, &key(), &AUTH).unwrap()).unwrap()
 }
 
 #[tokio::test]
@@ -103,7 +103,7 @@ async fn a_browser_activates_its_subscription_and_receives_whole_events() {
 
     // Other websites use the same push server.
     let path = endpoint.strip_prefix(&format!("http://{}", server.address())).unwrap();
-    let body = web_push_native::encrypt(b"42".into(), &key().public_key(), &AUTH.into()).unwrap();
+    let body = web_push_native::encrypt(b"42".into(), &key().public_key(), &AUTH).unwrap();
     let headers = [("content-encoding", "aes128gcm")];
     assert_eq!(
         server.client().send(Method::POST, path, None, &headers, body.into()).await.unwrap().status,

@@ -5,7 +5,7 @@ use std::time::Duration;
 use alphorn_model::{Clock as _, SystemClock};
 use alphorn_tests::server::{PASSWORD, SERVER_NAME};
 use alphorn_tests::{Server, User, segment};
-use hmac::{Hmac, Mac as _};
+use hmac::{Hmac, KeyInit as _, Mac as _};
 use http::Method;
 use serde_json::{Value, json};
 

@@ -58,7 +58,7 @@ fn has_tables_of_next_release(server: &Server) -> bool {
 
 /// Sends numbered messages, each until it is acknowledged, and counts them.
 async fn write(user: User, room: String, acknowledged: watch::Sender<usize>) {
-    for number in 0.. {
+    for number in 0..usize::MAX {
         let path = room_path(&room, &format!("send/m.room.message/load{number}"));
         let message = json!({ "msgtype": "m.text", "body": number.to_string() });
         loop {

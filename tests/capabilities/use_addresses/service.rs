@@ -44,7 +44,7 @@ impl Service {
         let certificate_file = folder.path().join("certificate.pem");
         std::fs::write(&certificate_file, certified.cert.pem()).unwrap();
         let key = PrivateKeyDer::Pkcs8(certified.signing_key.serialize_der().into());
-        let config = ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
+        let config = ServerConfig::builder_with_provider(Arc::new(alphorn_egress::tls_provider()));
         let config = config.with_safe_default_protocol_versions().unwrap().with_no_client_auth();
         let tls = TlsAcceptor::from(Arc::new(
             config.with_single_cert(vec![certified.cert.der().clone()], key).unwrap(),

@@ -7,7 +7,7 @@ use std::path::Path;
 use alphorn_tests::Server;
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE};
-use rand::Rng as _;
+use rand::RngExt as _;
 use serde_json::{Value, json};
 
 use super::run;

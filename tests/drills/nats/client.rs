@@ -190,7 +190,7 @@ async fn connect_tls(
 ) -> Result<Box<dyn Stream>, String> {
     let mut roots = RootCertStore::empty();
     roots.add(CertificateDer::from_pem_file(authority).map_err(text)?).map_err(text)?;
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = Arc::new(alphorn_egress::tls_provider());
     let config = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
     let config = config.map_err(text)?.with_root_certificates(roots).with_no_client_auth();
     let name = ServerName::IpAddress(address.ip().into());

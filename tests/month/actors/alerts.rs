@@ -1,7 +1,7 @@
 //! The receptionist raises an alert each day. The staff answer it, or do not, as one of several stories says.
 
 use alphorn_tests::alerts::{ALERTS, raise as raise_plan};
-use rand::Rng as _;
+use rand::RngExt as _;
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom as _;
 use serde_json::{Value, json};

@@ -4,7 +4,7 @@
 
 use alphorn_tests::alerts::ALERTS;
 use http::Method;
-use rand::Rng as _;
+use rand::RngExt as _;
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom as _;
 use serde_json::{Value, json};

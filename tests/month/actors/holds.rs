@@ -1,6 +1,6 @@
 //! Records managers place legal holds that overlap, and release them.
 
-use rand::Rng as _;
+use rand::RngExt as _;
 use rand::rngs::StdRng;
 use serde_json::json;
 

@@ -6,7 +6,7 @@ use std::rc::Rc;
 
 use alphorn_tests::holdings::{CONTINUING, Issued, STOPPING, empower, person_path};
 use alphorn_tests::{User, segment};
-use rand::Rng as _;
+use rand::RngExt as _;
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom as _;
 use serde_json::{Value, json};

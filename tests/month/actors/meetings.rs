@@ -2,7 +2,7 @@
 
 use alphorn_tests::User;
 use alphorn_tests::user::{new_transaction_id, room_path};
-use rand::Rng as _;
+use rand::RngExt as _;
 use rand::rngs::StdRng;
 use serde_json::json;
 

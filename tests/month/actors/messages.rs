@@ -2,7 +2,7 @@
 
 use alphorn_tests::segment;
 use alphorn_tests::server::SERVER_NAME;
-use rand::Rng as _;
+use rand::RngExt as _;
 use rand::rngs::StdRng;
 use serde_json::json;
 

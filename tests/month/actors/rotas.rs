@@ -1,7 +1,7 @@
 //! The duty officer publishes two rotas, and lets the chief cover a shift each week.
 
 use alphorn_tests::alerts::ALERTS;
-use rand::Rng as _;
+use rand::RngExt as _;
 use rand::rngs::StdRng;
 use serde_json::{Value, json};
 

@@ -1,7 +1,7 @@
 //! People change a setting each day, which leaves work for compaction.
 
 use alphorn_tests::segment;
-use rand::Rng as _;
+use rand::RngExt as _;
 use rand::rngs::StdRng;
 use serde_json::json;
 

@@ -1,6 +1,6 @@
 //! Slow tests of the push server: `cargo run -p alphorn-tests --bin push-drill`. It needs more than 10,000 file descriptors.
 
-#![expect(clippy::unwrap_used, reason = "a drill fails by panicking")]
+#![cfg_attr(not(test), expect(clippy::unwrap_used, reason = "a drill fails by panicking"))]
 
 use std::collections::HashSet;
 use std::net::SocketAddr;
@@ -14,7 +14,7 @@ use alphorn_tests::user::room_path;
 use alphorn_tests::{Server, User};
 use futures_util::future::join_all;
 use http::Method;
-use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
+use rand::{RngExt as _, SeedableRng as _, rngs::StdRng};
 use serde_json::json;
 
 const TOPIC: &str = "upAbCdEfGh1234";

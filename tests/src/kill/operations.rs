@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use http::Method;
-use rand::Rng as _;
+use rand::RngExt as _;
 use serde_json::{Value, json};
 use tokio::sync::watch;
 

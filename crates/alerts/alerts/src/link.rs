@@ -2,7 +2,7 @@
 
 use alphorn_alert_tables::recipient_handle;
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
-use hmac::{Hmac, Mac as _};
+use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::{Digest as _, Sha256};
 
 /// The path of links, without the token. It is short because text messages are.

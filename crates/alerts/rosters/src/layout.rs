@@ -82,7 +82,7 @@ fn adapt(
             let is_headless = proposed.is_none_or(|(_, heading)| {
                 heading.is_none_or(|at| !proposal::has_known_headings(&table.rows[at]))
             });
-            (None, Some(earlier.columns.clone()).filter(|_| is_headless)?)
+            (None, is_headless.then(|| earlier.columns.clone())?)
         }
         (SheetForm::Down, Some((SheetForm::Across, _))) if earlier.columns.len() < 2 => return None,
         (SheetForm::Down, _) => {

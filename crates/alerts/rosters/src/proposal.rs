@@ -175,9 +175,9 @@ pub(crate) fn outline(
 ) -> Option<(SheetForm, Option<usize>)> {
     let top = || table.rows.iter().take(TOP_ROWS).enumerate();
     let down =
-        |heading: Option<usize>| Some((SheetForm::Down, heading)).filter(|_| form != Some(SheetForm::Across));
+        |heading: Option<usize>| (form != Some(SheetForm::Across)).then_some((SheetForm::Down, heading));
     let across =
-        |heading: usize| Some((SheetForm::Across, Some(heading))).filter(|_| form != Some(SheetForm::Down));
+        |heading: usize| (form != Some(SheetForm::Down)).then_some((SheetForm::Across, Some(heading)));
     // The row above the first date has the headings, unless it is a title or another entry.
     let down_from = |first: usize| {
         let is_heading = |at: &usize| {

@@ -98,7 +98,7 @@ fn https_get(
 ) -> Option<(CertificateDer<'static>, String)> {
     let mut roots = RootCertStore::empty();
     roots.add(CertificateDer::from_pem_slice(root_pem.as_bytes()).unwrap()).unwrap();
-    let builder = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
+    let builder = ClientConfig::builder_with_provider(Arc::new(alphorn_egress::tls_provider()));
     let config = builder.with_safe_default_protocol_versions().unwrap().with_root_certificates(roots);
     let client =
         ClientConnection::new(Arc::new(config.with_no_client_auth()), name.to_owned().try_into().unwrap());

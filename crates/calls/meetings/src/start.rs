@@ -9,7 +9,7 @@ use alphorn_model::Fact;
 use alphorn_model::fact::{AccountFact, MeetingFact};
 use anyhow::Context as _;
 use hkdf::Hkdf;
-use hmac::{Hmac, Mac as _};
+use hmac::{Hmac, KeyInit as _};
 use sha2::Sha256;
 
 use crate::service::{Meetings, Settings};

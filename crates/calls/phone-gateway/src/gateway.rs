@@ -66,7 +66,6 @@ impl Gateway {
     }
 
     /// Takes part in the call of the room, until that ends or the future is dropped.
-    #[must_use]
     pub fn take_part(
         &self,
         telephone: Telephone,

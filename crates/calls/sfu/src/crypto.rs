@@ -81,7 +81,7 @@ impl SrtpProvider for Crypto {
     // For the derivation of keys, str0m expects one block and its PKCS #7 padding.
     fn srtp_aes_128_ecb_round(&self, key: &[u8], input: &[u8], output: &mut [u8]) {
         let cipher = Aes128::new(&copy::<16>(key).into());
-        for (block, output) in [copy::<16>(input), [16; 16]].into_iter().zip(output.chunks_exact_mut(16)) {
+        for (block, output) in [copy::<16>(input), [16; 16]].into_iter().zip(output.as_chunks_mut::<16>().0) {
             let mut block = block.into();
             cipher.encrypt_block(&mut block);
             output.copy_from_slice(&block);
@@ -90,7 +90,7 @@ impl SrtpProvider for Crypto {
 
     fn srtp_aes_256_ecb_round(&self, key: &[u8], input: &[u8], output: &mut [u8]) {
         let cipher = Aes256::new(&copy::<32>(key).into());
-        for (block, output) in [copy::<16>(input), [16; 16]].into_iter().zip(output.chunks_exact_mut(16)) {
+        for (block, output) in [copy::<16>(input), [16; 16]].into_iter().zip(output.as_chunks_mut::<16>().0) {
             let mut block = block.into();
             cipher.encrypt_block(&mut block);
             output.copy_from_slice(&block);

@@ -50,7 +50,7 @@ impl KeyError {
 pub type Result<T> = std::result::Result<T, KeyError>;
 
 fn sha256_hex(bytes: &[u8]) -> String {
-    format!("{:x}", Sha256::digest(bytes))
+    hex::encode(Sha256::digest(bytes))
 }
 
 /// Derives a key for one purpose from a secret with at least 256 random bits.

@@ -1,7 +1,7 @@
 //! Keys of Megolm sessions. Specification: Client-Server API, "m.megolm.v1.aes-sha2".
 
 use hkdf::Hkdf;
-use hmac::{Hmac, Mac};
+use hmac::{Hmac, KeyInit as _, Mac as _};
 use serde::Serialize;
 use serde_json::Value;
 use sha2::Sha256;
@@ -116,7 +116,7 @@ impl RoomKey {
         let (covered, code) = signed.split_at_checked(signed.len().checked_sub(MAC_BYTES)?)?;
         parse_signing_key(&self.session_id())?.verify(signed, message.signature()).ok()?;
         let keys = self.keys_at(message.message_index())?;
-        let mac = <Hmac<Sha256> as Mac>::new_from_slice(keys.get(32..64)?).ok()?;
+        let mac = Hmac::<Sha256>::new_from_slice(keys.get(32..64)?).ok()?;
         mac.chain_update(covered).verify_truncated_left(code).ok()?;
         self.advance_to(message.message_index());
         Some(self)

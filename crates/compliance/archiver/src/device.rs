@@ -108,7 +108,7 @@ impl Device {
             }
             None => (Account::new(), Published::default()),
         };
-        let hash = format!("{:X}", Sha256::digest(account.curve25519_key().as_bytes()));
+        let hash = hex::encode_upper(Sha256::digest(account.curve25519_key().as_bytes()));
         let id = format!("ARCHIVER{}", hash.get(..8).unwrap_or_default());
         let mut device =
             Self { folder: folder.to_owned(), role, id, account, published, sessions: BTreeMap::new() };
@@ -175,14 +175,14 @@ impl Device {
         if first.identity_key() != sender_key {
             return Ok(None);
         }
-        let (sessions, has_changed) = match self.sessions.entry(format!("{:x}.json", Sha256::digest(sender)))
-        {
-            Entry::Occupied(entry) => entry.into_mut(),
-            Entry::Vacant(entry) => {
-                let pickles: Vec<SessionPickle> = load(&self.folder, entry.key())?.unwrap_or_default();
-                entry.insert((pickles.into_iter().map(Session::from_pickle).collect(), false))
-            }
-        };
+        let (sessions, has_changed) =
+            match self.sessions.entry(format!("{}.json", hex::encode(Sha256::digest(sender)))) {
+                Entry::Occupied(entry) => entry.into_mut(),
+                Entry::Vacant(entry) => {
+                    let pickles: Vec<SessionPickle> = load(&self.folder, entry.key())?.unwrap_or_default();
+                    entry.insert((pickles.into_iter().map(Session::from_pickle).collect(), false))
+                }
+            };
         let plaintext =
             match sessions.iter().position(|session| session.session_keys() == first.session_keys()) {
                 Some(index) => {

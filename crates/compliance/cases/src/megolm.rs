@@ -16,7 +16,7 @@ use alphorn_archive_keys::{
 };
 use alphorn_domain::jws::ensure;
 use hkdf::Hkdf;
-use hmac::{Hmac, Mac};
+use hmac::{Hmac, KeyInit as _, Mac as _};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sha2::Sha256;
@@ -76,7 +76,7 @@ pub(crate) fn decrypt(pdu: &Value, message_key: &[u8]) -> Option<String> {
     Hkdf::<Sha256>::from_prk(message_key).ok()?.expand(b"MEGOLM_KEYS", &mut keys).ok()?;
     let bytes = message.to_bytes();
     let (covered, rest) = bytes.split_at_checked(bytes.len().checked_sub(MAC_BYTES + SIGNATURE_BYTES)?)?;
-    let mac = <Hmac<Sha256> as Mac>::new_from_slice(&keys[32..64]).ok()?.chain_update(covered);
+    let mac = Hmac::<Sha256>::new_from_slice(&keys[32..64]).ok()?.chain_update(covered);
     mac.verify_truncated_left(rest.get(..MAC_BYTES)?).ok()?;
     let plaintext = decrypt_cbc(&keys[..32], &keys[64..], message.ciphertext())?;
     let text = String::from_utf8_lossy(&plaintext);

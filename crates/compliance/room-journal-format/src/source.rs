@@ -53,8 +53,7 @@ impl Segment {
                 indexes.clear();
             }
             indexes.push((index, (query.from_ms..=query.until_ms).contains(&entry.time_ms)));
-            next = Some(entry.number)
-                .filter(|_| entry.time_ms <= query.until_ms && entry.number < query.entries);
+            next = (entry.time_ms <= query.until_ms && entry.number < query.entries).then_some(entry.number);
             if next.is_none() {
                 break;
             }

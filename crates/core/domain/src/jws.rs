@@ -41,7 +41,7 @@ pub const fn ensure(holds: bool, otherwise: &'static str) -> Result<(), Flaw> {
 /// Returns the SHA-256 hash of a text, in lower-case hexadecimal digits.
 #[must_use]
 pub fn sha256(text: &str) -> String {
-    format!("{:x}", Sha256::digest(text))
+    hex::encode(Sha256::digest(text))
 }
 
 /// Returns true for 64 lower-case hexadecimal digits.

@@ -4,7 +4,7 @@
 use alphorn_model::Entropy;
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use chacha20poly1305::{KeyInit as _, XChaCha20Poly1305, aead::Aead as _};
-use hmac::{Hmac, Mac};
+use hmac::{Hmac, Mac as _};
 use sha2::Sha256;
 use zeroize::Zeroizing;
 
@@ -60,7 +60,7 @@ fn hmac(key: &[u8; 32], message: &str) -> Zeroizing<[u8; 32]> {
     // HMAC pads keys with zeros to the size of a block (RFC 2104, section 2).
     let mut block = Zeroizing::new([0; 64]);
     block[..32].copy_from_slice(key);
-    let mac = <Hmac<Sha256> as Mac>::new((&(*block)[..]).into()).chain_update(message);
+    let mac = Hmac::<Sha256>::new((&*block).into()).chain_update(message);
     Zeroizing::new(mac.finalize().into_bytes().into())
 }
 

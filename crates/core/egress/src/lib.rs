@@ -46,6 +46,16 @@ pub use tcp::connect_to_any;
 pub use url::{host_of, origin, resolve_reference};
 pub use webhook::{SignedWebhook, format_webhook_secret, hmac_sha256};
 
+/// Returns the cryptography of all TLS connections, as a client and as a server.
+#[must_use]
+#[expect(
+    deprecated,
+    reason = "ring has no post-quantum key exchange, which `docs/reference/encryption.md` admits"
+)]
+pub fn tls_provider() -> rustls::crypto::CryptoProvider {
+    rustls::crypto::ring::default_provider()
+}
+
 /// Maximum size of a response in bytes.
 const RESPONSE_BYTES_MAX: usize = 1 << 20;
 
@@ -111,7 +121,7 @@ impl Egress {
             extra_certificates.push(certificate.clone());
             roots.add(certificate).map_err(|error| EgressError::Certificates(error.to_string()))?;
         }
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = Arc::new(tls_provider());
         let config = ClientConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()
             .map_err(|error| EgressError::Certificates(error.to_string()))?

@@ -6,7 +6,7 @@ use rustls::{
     CertificateError, ClientConfig, DigitallySignedStruct, Error, SignatureScheme,
     client::WebPkiServerVerifier,
     client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier},
-    crypto::{WebPkiSupportedAlgorithms, ring, verify_tls12_signature, verify_tls13_signature},
+    crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature},
 };
 use rustls_pki_types::{CertificateDer, ServerName, UnixTime, pem::PemObject as _};
 use tokio_rustls::TlsConnector;
@@ -75,7 +75,7 @@ impl Egress {
         let mut roots = crate::network::SYSTEM_ROOTS.clone();
         roots.add_parsable_certificates(crate::organisation_roots());
         roots.add_parsable_certificates(self.extra_certificates.clone());
-        let provider = Arc::new(ring::default_provider());
+        let provider = Arc::new(crate::tls_provider());
         let algorithms = provider.signature_verification_algorithms;
         let authorities = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), provider)
             .build()
@@ -98,7 +98,7 @@ impl Egress {
     pub fn pinned(destinations: Destinations, timeout: Duration, pem: &[u8]) -> Result<Self, EgressError> {
         let certificate = CertificateDer::from_pem_slice(pem)
             .map_err(|error| EgressError::Certificates(error.to_string()))?;
-        let provider = Arc::new(ring::default_provider());
+        let provider = Arc::new(crate::tls_provider());
         let verifier = PinnedCertificate {
             certificates: vec![certificate],
             authorities: None,

@@ -11,8 +11,8 @@ use alphorn_model::{
     text::{decompose, normalize_password},
 };
 use argon2::{
-    Algorithm, Argon2, Block, Params, Version,
-    password_hash::{self, Output, PasswordHash, PasswordHasher as _, Salt, SaltString},
+    Algorithm, Argon2, Block, Params, PasswordHash, PasswordHasher as _, Version,
+    password_hash::{self, phc::Output},
 };
 use tokio::{sync::Semaphore, time::Instant};
 
@@ -97,10 +97,9 @@ impl Passwords {
         let cost = self.cost;
         self.compute(move || {
             let params = Params::new(cost.memory_kib, cost.iterations, cost.parallelism, None).ok()?;
-            let salt = SaltString::encode_b64(&salt).ok()?;
             let hasher = Argon2::new(Algorithm::Argon2id, Version::V0x13, params);
             let password = normalize_password(&password);
-            hasher.hash_password(password.as_bytes(), &salt).ok().map(|hash| hash.to_string())
+            hasher.hash_password_with_salt(password.as_bytes(), &salt).ok().map(|hash| hash.to_string())
         })
         .await?
         .ok_or_else(|| {
@@ -199,21 +198,18 @@ impl Passwords {
 fn matches_hash(password: &str, hash: &str, memory: &mut Vec<Block>) -> password_hash::Result<bool> {
     let hash = PasswordHash::new(hash)?;
     let Some((salt, expected)) = hash.salt.zip(hash.hash) else { return Ok(false) };
-    let mut salt_bytes = [0; Salt::MAX_LENGTH];
-    let salt = salt.decode_b64(&mut salt_bytes)?;
 
     let params = Params::try_from(&hash)?;
     let version = hash.version.map(Version::try_from).transpose()?.unwrap_or_default();
     if memory.len() < params.block_count() {
         *memory = vec![Block::default(); params.block_count()];
     }
-    let hasher = Argon2::new(Algorithm::try_from(hash.algorithm)?, version, params);
+    let hasher = Argon2::new(Algorithm::try_from(hash.algorithm.as_str())?, version, params);
 
-    let computed = Output::init_with(expected.len(), |output| {
-        Ok(hasher.hash_password_into_with_memory(password.as_bytes(), salt, output, memory)?)
-    })?;
+    let mut computed = vec![0; expected.len()];
+    hasher.hash_password_into_with_memory(password.as_bytes(), &salt, &mut computed, memory)?;
     // Outputs are compared in constant time.
-    Ok(computed == expected)
+    Ok(Output::new(&computed)? == expected)
 }
 
 /// The encodings in which a password may have been hashed: the normalised one, and those of earlier versions, which
@@ -237,10 +233,7 @@ mod tests {
         let mut memory = Vec::new();
         for memory_kib in [32, 64, 16] {
             let hasher = Argon2::from(Params::new(memory_kib, 2, 2, None).unwrap());
-            let hash = hasher
-                .hash_password(b"right", &SaltString::encode_b64(&[7; 16]).unwrap())
-                .unwrap()
-                .to_string();
+            let hash = hasher.hash_password_with_salt(b"right", &[7; 16]).unwrap().to_string();
             assert_eq!(
                 ["wrong", "right"].map(|password| matches_hash(password, &hash, &mut memory)),
                 [Ok(false), Ok(true)]

@@ -425,7 +425,7 @@ impl Engine {
         let now = self.now_ms();
         let next = |last: TimestampMs| now.max(last.saturating_add(1));
         let last =
-            self.0.last_room_ms.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |last| Some(next(last)));
+            self.0.last_room_ms.try_update(Ordering::Relaxed, Ordering::Relaxed, |last| Some(next(last)));
         last.map_or(now, next)
     }
 }

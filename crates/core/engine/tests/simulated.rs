@@ -17,7 +17,7 @@ use alphorn_model::{
 use alphorn_store::{Store, maintenance};
 use parking_lot::Mutex;
 use proptest::prelude::{ProptestConfig, any, proptest};
-use rand::{Rng as _, RngCore as _, SeedableRng as _, rngs::StdRng};
+use rand::{Rng as _, RngExt as _, SeedableRng as _, rngs::StdRng};
 
 struct SeededEntropy(Mutex<StdRng>);
 

@@ -6,7 +6,7 @@ use std::{collections::HashMap, sync::Arc, time::Duration};
 use alphorn_model::{LogEntry, Record, RecordId, RecordSink, Seq};
 use futures_util::{FutureExt as _, future::BoxFuture};
 use parking_lot::Mutex;
-use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
+use rand::{RngExt as _, SeedableRng as _, rngs::StdRng};
 
 use crate::{Log, LogError, Outcome, embedded::to_log_error};
 

@@ -17,7 +17,7 @@ impl StoreError {
             Self::Damaged(_) | Self::Record { .. } => true,
             Self::Sqlite(rusqlite::Error::SqliteFailure(failure, _)) => {
                 matches!(failure.code, ErrorCode::DatabaseCorrupt | ErrorCode::NotADatabase)
-                    || UNREADABLE.contains(&failure.extended_code)
+                    || UNREADABLE.contains(&failure.extended_code.get())
             }
             _ => false,
         }

@@ -27,7 +27,7 @@ pub(crate) struct Deadline {
 
 impl Deadline {
     /// Lets SQLite check the deadline of a connection. There is none until [`Deadline::set`] is called.
-    pub(crate) fn install(connection: &Connection) -> Result<Arc<Self>> {
+    pub(crate) fn install(connection: &mut Connection) -> Result<Arc<Self>> {
         let deadline = Arc::new(Self { epoch: Instant::now(), at_us: AtomicU64::new(NEVER) });
         let watched = Arc::clone(&deadline);
         connection.progress_handler(STEPS, Some(move || watched.is_over()))?;

@@ -25,9 +25,9 @@ impl Overlay {
     /// # Errors
     /// If the database fails.
     pub fn open(store: &Store) -> Result<Self> {
-        let connection = open_reader(store.path())?;
+        let mut connection = open_reader(store.path())?;
         connection.execute_batch("PRAGMA query_only = 0")?;
-        Ok(Self { deadline: Deadline::install(&connection)?, connection })
+        Ok(Self { deadline: Deadline::install(&mut connection)?, connection })
     }
 
     /// Hides a table behind an empty one. Statements can still name them as `main.table` and `temp.table`.

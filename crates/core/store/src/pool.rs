@@ -244,8 +244,8 @@ impl Store {
         pool.open += 1;
         drop(pool);
         let mut guard = ConnectionGuard { shared: &self.0, pooled: None };
-        let connection = open_reader(&self.0.path)?;
-        let deadline = Deadline::install(&connection)?;
+        let mut connection = open_reader(&self.0.path)?;
+        let deadline = Deadline::install(&mut connection)?;
         guard.pooled = Some(PooledConnection { connection, deadline });
         Ok(guard)
     }

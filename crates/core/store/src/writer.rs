@@ -166,7 +166,7 @@ impl Writer {
     fn failed(&mut self, error: &StoreError) -> SinkError {
         self.roll_back();
         if let StoreError::Sqlite(rusqlite::Error::SqliteFailure(failure, _)) = error
-            && (failure.code == ErrorCode::DiskFull || OUT_OF_SPACE.contains(&failure.extended_code))
+            && (failure.code == ErrorCode::DiskFull || OUT_OF_SPACE.contains(&failure.extended_code.get()))
             // Without a journal, nothing can be rolled back.
             && self.initial_load.is_none()
         {

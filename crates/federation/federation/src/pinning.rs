@@ -10,7 +10,7 @@ use std::sync::Arc;
 use alphorn_egress::hmac_sha256;
 use rcgen::{CertificateParams, KeyPair};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::{ring, verify_tls12_signature, verify_tls13_signature};
+use rustls::crypto::{verify_tls12_signature, verify_tls13_signature};
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::server::{ClientHello, ParsedCertificate, ResolvesServerCert};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
@@ -82,7 +82,7 @@ impl PinnedKey {
         let fingerprint =
             fingerprint(&certificate).ok_or(Error::InvalidCertificate(CertificateError::BadEncoding))?;
         let private = PrivateKeyDer::Pkcs8(encoded.into());
-        let certified = CertifiedKey::from_der(vec![certificate], private, &ring::default_provider())?;
+        let certified = CertifiedKey::from_der(vec![certificate], private, &alphorn_egress::tls_provider())?;
         Ok(Self { certified: Arc::new(certified), fingerprint })
     }
 
@@ -91,7 +91,7 @@ impl PinnedKey {
     /// # Errors
     /// If the TLS library rejects it.
     pub fn client_config(&self) -> Result<ClientConfig, TlsError> {
-        let builder = ClientConfig::builder_with_provider(ring::default_provider().into());
+        let builder = ClientConfig::builder_with_provider(alphorn_egress::tls_provider().into());
         let builder = builder.with_safe_default_protocol_versions()?.dangerous();
         let own = Arc::new(SingleCertAndKey::from(Arc::clone(&self.certified)));
         Ok(builder.with_custom_certificate_verifier(Arc::new(PinnedServers)).with_client_cert_resolver(own))
@@ -108,7 +108,7 @@ impl PinnedKey {
         authority: Option<Arc<SiteTls>>,
     ) -> Result<ServerConfig, TlsError> {
         let issued = authority.as_deref().map(SiteTls::verifier).transpose()?;
-        let mut config = ServerConfig::builder_with_provider(ring::default_provider().into())
+        let mut config = ServerConfig::builder_with_provider(alphorn_egress::tls_provider().into())
             .with_safe_default_protocol_versions()?
             .with_client_cert_verifier(Arc::new(PinnedClients { admits: Box::new(admits), issued }))
             .with_cert_resolver(Arc::new(OwnCertificates { pinned: Arc::clone(&self.certified), authority }));
@@ -145,7 +145,7 @@ macro_rules! verify_signatures {
             certificate: &CertificateDer<'_>,
             signature: &DigitallySignedStruct,
         ) -> Result<HandshakeSignatureValid, Error> {
-            let algorithms = ring::default_provider().signature_verification_algorithms;
+            let algorithms = alphorn_egress::tls_provider().signature_verification_algorithms;
             verify_tls12_signature(message, certificate, signature, &algorithms)
         }
 
@@ -155,12 +155,12 @@ macro_rules! verify_signatures {
             certificate: &CertificateDer<'_>,
             signature: &DigitallySignedStruct,
         ) -> Result<HandshakeSignatureValid, Error> {
-            let algorithms = ring::default_provider().signature_verification_algorithms;
+            let algorithms = alphorn_egress::tls_provider().signature_verification_algorithms;
             verify_tls13_signature(message, certificate, signature, &algorithms)
         }
 
         fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-            ring::default_provider().signature_verification_algorithms.supported_schemes()
+            alphorn_egress::tls_provider().signature_verification_algorithms.supported_schemes()
         }
     };
 }

@@ -10,7 +10,6 @@ use parking_lot::RwLock;
 use rustls::{
     ClientConfig, RootCertStore, SignatureScheme,
     client::{ResolvesClientCert, verify_server_name},
-    crypto::ring,
     server::{ParsedCertificate, WebPkiClientVerifier},
     sign::CertifiedKey,
 };
@@ -98,9 +97,12 @@ impl SiteTls {
     pub(crate) fn verifier(
         &self,
     ) -> Result<Arc<dyn rustls::server::danger::ClientCertVerifier>, rustls::Error> {
-        WebPkiClientVerifier::builder_with_provider(Arc::clone(&self.roots), ring::default_provider().into())
-            .build()
-            .map_err(|error| rustls::Error::General(error.to_string()))
+        WebPkiClientVerifier::builder_with_provider(
+            Arc::clone(&self.roots),
+            alphorn_egress::tls_provider().into(),
+        )
+        .build()
+        .map_err(|error| rustls::Error::General(error.to_string()))
     }
 
     pub(crate) fn certificate(&self) -> Arc<CertifiedKey> {
@@ -108,7 +110,7 @@ impl SiteTls {
     }
 
     pub(crate) fn client_config(self: &Arc<Self>) -> Result<ClientConfig, TlsError> {
-        let mut config = ClientConfig::builder_with_provider(ring::default_provider().into())
+        let mut config = ClientConfig::builder_with_provider(alphorn_egress::tls_provider().into())
             .with_safe_default_protocol_versions()?
             .with_root_certificates(Arc::clone(&self.roots))
             .with_client_cert_resolver(Arc::<Self>::clone(self));
@@ -139,6 +141,6 @@ fn read_identity(server: &ServerName, cert: &Path, key: &Path) -> Result<Arc<Cer
         return Err(unusable(cert, format!("the certificate is not for {}", server.host())));
     }
     let private = PrivateKeyDer::from_pem_file(key).map_err(|error| unusable(key, error))?;
-    let identity = CertifiedKey::from_der(chain, private, &ring::default_provider());
+    let identity = CertifiedKey::from_der(chain, private, &alphorn_egress::tls_provider());
     identity.map(Arc::new).map_err(|error| unusable(key, error))
 }

@@ -77,7 +77,7 @@ impl Transport {
     }
 
     async fn maintain(&self) {
-        for run in 0_u64.. {
+        for run in 0..u64::MAX {
             self.client.close_idle_connections();
             if let Some(tls) = &self.client.site_tls {
                 if let Err(error) = tls.reload() {

@@ -319,7 +319,7 @@ async fn decide_device_request(
     let grant = app
         .engine()
         .read(move |reader| grant_of_device(reader, (&client.user, &client.device), id, expires_at));
-    let grant = Some(grant.await?).filter(|_| body.allow);
+    let grant = body.allow.then_some(grant.await?);
     service.decide_device_request(&request, &user, grant).await?;
     Ok(Json(Empty {}))
 }

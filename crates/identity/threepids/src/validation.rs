@@ -14,11 +14,11 @@ use alphorn_model::{
 use axum::{
     Extension,
     extract::State,
-    response::{Html, IntoResponse as _, Response},
+    response::{IntoResponse as _, Response},
 };
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use http::{HeaderMap, StatusCode, header};
-use maud::{DOCTYPE, Markup, html};
+use maud::{DOCTYPE, Html, html};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -359,7 +359,7 @@ async fn record(app: &App, peer: PeerAddr, validation: Validation) -> Result<()>
     Ok(decided.await?)
 }
 
-fn page(language: Language, status: StatusCode, title: Text, body: &Markup) -> Response {
+fn page(language: Language, status: StatusCode, title: Text, body: &Html) -> Response {
     let page = html! {
         (DOCTYPE)
         html lang=(language.code()) {
@@ -378,7 +378,7 @@ fn page(language: Language, status: StatusCode, title: Text, body: &Markup) -> R
         (header::REFERRER_POLICY, "no-referrer"),
         (header::CACHE_CONTROL, "no-store"),
     ];
-    (status, headers, Html(page.into_string())).into_response()
+    (status, headers, axum::response::Html(page.into_string())).into_response()
 }
 
 #[cfg(test)]

@@ -77,6 +77,6 @@ pub(crate) async fn show(
         });
         hooks.send(&user, &room, Some(&format!("{version} {digest}")), &edit).await?;
     }
-    let event = Some(event).filter(|_| !is_resolved);
+    let event = (!is_resolved).then_some(event);
     hooks.append(stored, vec![HookFact::GroupShown { id: stored.id.clone(), key, event, digest }]).await
 }

@@ -4,20 +4,23 @@ use std::borrow::Cow;
 
 use alphorn_model::text::shorten;
 use mail_parser::decoders::html::html_to_text;
-use mail_parser::{DateTime, Message, MessageParser, MimeHeaders as _, PartType};
+use mail_parser::{DateTime, Message, MessageParser, PartKind};
 use serde_json::Value;
 
 use crate::{body::Body, encoding::decode_text, pattern::Pattern};
 
 fn text_of<'a>(message: &'a Message<'_>) -> Cow<'a, str> {
-    let texts = message.text_bodies().chain(message.html_bodies()).map(|part| match &part.body {
-        // The library keeps neither rows nor cells apart, and misses breaks with attributes. It can drop a plain blank between tags.
-        PartType::Html(html) => {
-            static BREAK: Pattern = Pattern::new(r"(?i)<(br|/tr|/div|/li|/p|/h\d)\b[^<>]*>");
-            static CELL: Pattern = Pattern::new(r"(?i)</t[dh]>");
-            html_to_text(&CELL.replace(&BREAK.replace(html, "<br>"), "&#32;")).into()
+    let texts = message.text_body().chain(message.html_body()).filter(|part| part.is_text()).map(|part| {
+        match part.kind() {
+            // The library keeps neither rows nor cells apart, and misses breaks with attributes. It can drop a plain blank between tags.
+            PartKind::Html => {
+                static BREAK: Pattern = Pattern::new(r"(?i)<(br|/tr|/div|/li|/p|/h\d)\b[^<>]*>");
+                static CELL: Pattern = Pattern::new(r"(?i)</t[dh]>");
+                let html = part.text().unwrap_or_default();
+                html_to_text(&CELL.replace(&BREAK.replace(&html, "<br>"), "&#32;")).into()
+            }
+            _ => part.text().unwrap_or_default(),
         }
-        _ => Cow::from(part.text_contents().unwrap_or_default()),
     });
     texts.into_iter().find(|text| !text.trim().is_empty()).unwrap_or_default()
 }
@@ -46,7 +49,9 @@ impl Body {
             read(|message| message.subject().unwrap_or_default().replace('\n', " ")),
             read(|message| text_of(message).into_owned()),
             read(|message| {
-                message.attachments().filter_map(|part| part.attachment_name()).collect::<Vec<_>>().join(", ")
+                // A camera's picture can be a part of the body.
+                let files = message.text_body().filter(|part| !part.is_text()).chain(message.attachments());
+                files.filter_map(|part| part.attachment_name()).collect::<Vec<_>>().join(", ")
             }),
         ]
         .join("\n");
@@ -54,7 +59,7 @@ impl Body {
             message.from().and_then(|from| from.first()?.address()).unwrap_or_default().to_owned()
         });
         let text = if text.contains(char::is_alphanumeric) { text } else { shorten(&decoded, 600) };
-        let sent_at = strict.as_ref().and_then(Message::date).and_then(milliseconds);
+        let sent_at = strict.as_ref().and_then(Message::date).as_ref().and_then(milliseconds);
 
         Self { json: Value::Null, size_bytes: bytes.len(), sender, sent_at, text }
     }

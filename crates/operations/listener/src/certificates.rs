@@ -174,7 +174,7 @@ impl Certificates {
     /// Returns the configuration of TLS listeners.
     pub fn tls_config(self: &Arc<Self>) -> Result<rustls::ServerConfig, CertificateError> {
         let resolver: Arc<dyn ResolvesServerCert> = Arc::<Self>::clone(self);
-        let builder = rustls::ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
+        let builder = rustls::ServerConfig::builder_with_provider(Arc::new(alphorn_egress::tls_provider()))
             .with_safe_default_protocol_versions()?;
         let mut config = builder.with_no_client_auth().with_cert_resolver(resolver);
         config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];

@@ -11,7 +11,7 @@ use http_body_util::{BodyExt as _, Limited};
 use hyper::{Request, StatusCode};
 use hyper_util::rt::TokioIo;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::{CryptoProvider, ring, verify_tls12_signature, verify_tls13_signature};
+use rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signature};
 use rustls::{DigitallySignedStruct, SignatureScheme};
 use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
 use serde::Serialize;
@@ -137,7 +137,7 @@ async fn exchange(
 }
 
 fn client_config() -> Result<rustls::ClientConfig, rustls::Error> {
-    let provider = Arc::new(ring::default_provider());
+    let provider = Arc::new(alphorn_egress::tls_provider());
     let builder = rustls::ClientConfig::builder_with_provider(Arc::clone(&provider));
     let verifier = Arc::new(AnyCertificate(provider));
     let builder = builder.with_safe_default_protocol_versions()?.dangerous();

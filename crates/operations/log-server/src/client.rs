@@ -10,7 +10,7 @@ use hyper::Request;
 use hyper_util::rt::TokioIo;
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::{CryptoProvider, ring, verify_tls12_signature, verify_tls13_signature};
+use rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signature};
 use rustls::{CertificateError, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
 use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
 use serde::Serialize;
@@ -131,7 +131,7 @@ fn tls_error(at: SocketAddr, error: &std::io::Error) -> RequestError {
 }
 
 fn tls_config(authority: Fingerprint) -> Result<rustls::ClientConfig, Error> {
-    let provider = Arc::new(ring::default_provider());
+    let provider = Arc::new(alphorn_egress::tls_provider());
     let builder = rustls::ClientConfig::builder_with_provider(Arc::clone(&provider));
     let verifier = Arc::new(AuthorityVerifier { authority, provider });
     let builder = builder.with_safe_default_protocol_versions()?.dangerous();

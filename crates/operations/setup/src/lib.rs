@@ -26,7 +26,6 @@ use alphorn_listener::http_server::HttpServer;
 use anyhow::Context as _;
 use page::Page;
 use rcgen::{CertificateParams, KeyPair};
-use rustls::crypto::ring;
 use rustls_pki_types::PrivateKeyDer;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
@@ -144,7 +143,7 @@ fn temporary_certificate() -> anyhow::Result<rustls::ServerConfig> {
     let certificate = CertificateParams::new(names)?.self_signed(&key)?;
     let private = PrivateKeyDer::try_from(key.serialize_der())
         .map_err(|reason| anyhow::anyhow!("cannot use the new key: {reason}"))?;
-    let builder = rustls::ServerConfig::builder_with_provider(Arc::new(ring::default_provider()));
+    let builder = rustls::ServerConfig::builder_with_provider(Arc::new(alphorn_egress::tls_provider()));
     let mut config = builder
         .with_safe_default_protocol_versions()?
         .with_no_client_auth()

@@ -8,7 +8,7 @@ use std::{
 
 use alphorn_tests::alerts::until;
 use futures_util::future::join_all;
-use rand::Rng as _;
+use rand::RngExt as _;
 use serde_json::json;
 
 use super::network::{Exchange, Network, seeded};

@@ -8,7 +8,7 @@ use alphorn_tests::{
     user::room_path,
 };
 use http::Method;
-use rand::Rng as _;
+use rand::RngExt as _;
 use rusqlite::{Connection, OpenFlags};
 use serde_json::json;
 

@@ -1,7 +1,7 @@
 //! To-device messages arrive once and before the events that they open, and all sites get the same device lists.
 
 use alphorn_tests::{Server, User, alerts::until};
-use rand::{Rng as _, rngs::StdRng};
+use rand::{RngExt as _, rngs::StdRng};
 use serde_json::{Value, json};
 
 use super::network::{Exchange, Network, seeded};

@@ -7,7 +7,7 @@ use alphorn_tests::{
     sites::{Peer, Sites, SitesBuilder},
     user::room_path,
 };
-use rand::{Rng as _, rngs::StdRng};
+use rand::{RngExt as _, rngs::StdRng};
 use serde_json::json;
 
 use super::network::{Network, seeded};

@@ -140,9 +140,8 @@ impl Speech {
         for passage in passages {
             parts.push(match passage {
                 Passage::Text(language, text) => self.speak(*language, text).await?,
-                Passage::Recorded(words) => self.of_samples(&format!("{:x}", Sha256::digest(words)), || {
-                    alphorn_sip::decode_recording(words)
-                }),
+                Passage::Recorded(words) => self
+                    .of_samples(&hex::encode(Sha256::digest(words)), || alphorn_sip::decode_recording(words)),
             });
         }
 
@@ -247,7 +246,7 @@ impl Speech {
     }
 
     fn entry(&self, name: &str) -> Arc<Recording> {
-        let url = self.url(&format!("{:x}.wav", Sha256::digest(format!("{} {name}", self.salt))));
+        let url = self.url(&format!("{}.wav", hex::encode(Sha256::digest(format!("{} {name}", self.salt)))));
         let mut recordings = self.recordings.lock();
         let known =
             recordings.iter().position(|known| known.url == url).and_then(|index| recordings.remove(index));

@@ -51,19 +51,13 @@ fn decode(bytes: &[u8]) -> Cow<'_, str> {
 }
 
 fn element(start: &BytesStart<'_>) -> Result<Element, Refusal> {
-    let mut element = Element {
-        name: String::from_utf8_lossy(start.local_name().as_ref()).into_owned(),
-        ..Element::default()
-    };
+    let mut element = Element { name: start.local_name().as_ref().to_owned(), ..Element::default() };
     for attribute in start.attributes().take(16) {
         let attribute = attribute.map_err(malformed)?;
         if let Some(key) =
-            ["href", "type", "url", "rel"].into_iter().find(|key| key.as_bytes() == attribute.key.as_ref())
+            ["href", "type", "url", "rel"].into_iter().find(|key| *key == attribute.key.as_ref())
         {
-            element.attributes.push((
-                key,
-                unescape(&String::from_utf8_lossy(&attribute.value)).map_err(malformed)?.into_owned(),
-            ));
+            element.attributes.push((key, unescape(&attribute.value).map_err(malformed)?.into_owned()));
         }
     }
     Ok(element)
@@ -88,11 +82,11 @@ pub(super) fn parse(bytes: &[u8]) -> Result<Element, Refusal> {
                 let child = std::mem::replace(&mut current, parents.pop().ok_or_else(|| malformed(()))?);
                 current.children.push(child);
             }
-            Event::Text(text) => current.text.push_str(&String::from_utf8_lossy(&text)),
-            Event::CData(text) => current.text.push_str(&String::from_utf8_lossy(&text)),
-            Event::GeneralRef(name) => current
-                .text
-                .push_str(&unescape(&format!("&{};", String::from_utf8_lossy(&name))).map_err(malformed)?),
+            Event::Text(text) => current.text.push_str(&text),
+            Event::CData(text) => current.text.push_str(&text),
+            Event::GeneralRef(name) => {
+                current.text.push_str(&unescape(&format!("&{};", &*name)).map_err(malformed)?)
+            }
             Event::DocType(_) => {
                 return Err(Refusal::invalid_param("document types and entities are not allowed"));
             }

@@ -12,10 +12,7 @@ use tokio::{
     io::AsyncReadExt as _,
     net::{TcpListener, TcpSocket, TcpStream},
 };
-use tokio_rustls::{
-    TlsAcceptor,
-    rustls::{ServerConfig, crypto::ring},
-};
+use tokio_rustls::{TlsAcceptor, rustls::ServerConfig};
 
 use super::peer::{BOTH, HANG, Message, Peer, between, dial, expect, serve_stream, soon};
 
@@ -157,7 +154,7 @@ async fn only_the_pasted_self_signed_certificate_is_trusted() {
         parameters.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
         (parameters.self_signed(&key).unwrap(), key)
     });
-    let config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
+    let config = ServerConfig::builder_with_provider(Arc::new(alphorn_egress::tls_provider()))
         .with_safe_default_protocol_versions()
         .unwrap()
         .with_no_client_auth()

@@ -6,7 +6,7 @@ use alphorn_engine::{NewAccount, NewSession};
 use alphorn_http::{App, JsonBody, JsonResponse, Result, usernames};
 use alphorn_model::{ErrorCode, Refusal, fact::Actor};
 use axum::extract::State;
-use hmac::{Hmac, Mac as _};
+use hmac::{Hmac, KeyInit as _, Mac as _};
 use serde::Deserialize;
 use serde_json::json;
 use sha1::Sha1;

@@ -7,7 +7,7 @@ use alphorn_engine::Engine;
 use alphorn_http::TtlCache;
 use alphorn_model::{TimestampMs, secret};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
-use hmac::{Hmac, Mac as _};
+use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::Sha256;
 
 /// The lifetime of a nonce.

@@ -54,7 +54,7 @@ impl KeyStore {
     }
 
     fn of_sender(&mut self, sender: &str) -> io::Result<&mut (Vec<StoredKey>, bool)> {
-        Ok(match self.loaded.entry(format!("{:x}.json", Sha256::digest(sender))) {
+        Ok(match self.loaded.entry(format!("{}.json", hex::encode(Sha256::digest(sender)))) {
             Entry::Occupied(entry) => entry.into_mut(),
             Entry::Vacant(entry) => {
                 let keys = files::load(&self.folder, entry.key())?.unwrap_or_default();

@@ -135,7 +135,7 @@ impl CaseWriter {
 
     pub(crate) fn finish_upload(&mut self) -> Result<()> {
         let Some(upload) = self.upload.take() else { return Ok(()) };
-        let matches = format!("{:x}", upload.hash.finalize()) == upload.sha256;
+        let matches = hex::encode(upload.hash.finalize()) == upload.sha256;
         Ok(ensure(matches, "a file does not have the hash that the journal names")?)
     }
 
@@ -170,7 +170,7 @@ impl CaseWriter {
         let (decrypted, undecrypted) =
             self.connection.query_row(sql, [], |row| Ok((row.get(0)?, row.get(1)?)))?;
         let (files, unreadable_files) = self.count_files()?;
-        let digest = format!("{:x}", hash.finalize());
+        let digest = hex::encode(hash.finalize());
         let contents = Contents { decrypted, undecrypted, files, unreadable_files, digest };
         let summary = Summary { coverage, contents };
         self.connection.execute("INSERT INTO summary VALUES (?1)", [serde_json::to_string(&summary)?])?;

@@ -130,7 +130,7 @@ pub(super) fn deliver(output: Output, options: &DeliverOptions) -> anyhow::Resul
     let (files, mut missing) = (mail_files(&options.dir)?, Vec::new());
     let mails = files.len();
     for path in files {
-        let sha256 = format!("{:x}", Sha256::digest(fs::read(&path)?));
+        let sha256 = hex::encode(Sha256::digest(fs::read(&path)?));
         if !receipts.earlier.contains(&sha256) {
             missing.push((path, sha256));
         }

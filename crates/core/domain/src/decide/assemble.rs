@@ -212,8 +212,10 @@ pub(super) fn random_letters(entropy: &dyn Entropy, count: usize) -> String {
     let mut bytes = vec![0_u8; count * 4];
     entropy.fill(&mut bytes);
     bytes
-        .chunks_exact(4)
-        .filter_map(|chunk| chunk.try_into().ok().map(u32::from_le_bytes))
+        .as_chunks()
+        .0
+        .iter()
+        .map(|chunk| u32::from_le_bytes(*chunk))
         .filter_map(|number| ID_LETTERS.get(number as usize % ID_LETTERS.len()))
         .map(|letter| char::from(*letter))
         .collect()

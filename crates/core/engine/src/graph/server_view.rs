@@ -290,6 +290,6 @@ impl<'a> ServerView<'a> {
         ids.sort_unstable();
         let hash =
             ids.iter().fold(Sha256::new(), |hash, id| hash.chain_update(id.as_bytes()).chain_update("\n"));
-        Ok(format!("{:x}", hash.finalize()))
+        Ok(hex::encode(hash.finalize()))
     }
 }

@@ -38,7 +38,7 @@ impl WebPushKeys {
     pub fn parse(public: &str, auth: &str) -> Option<Self> {
         let decode = |text: &str| URL_SAFE_NO_PAD.decode(text.trim_end_matches('=')).ok();
         let auth: [u8; 16] = decode(auth)?.try_into().ok()?;
-        Some(Self { public: PublicKey::from_sec1_bytes(&decode(public)?).ok()?, auth: auth.into() })
+        Some(Self { public: PublicKey::from_sec1_bytes(&decode(public)?).ok()?, auth })
     }
 
     /// Returns the keys of a stored pusher.
@@ -93,7 +93,7 @@ pub fn vapid_public_key(engine: &Engine) -> Option<String> {
 }
 
 fn encode_public_key(key: &SigningKey) -> String {
-    URL_SAFE_NO_PAD.encode(key.verifying_key().to_encoded_point(false).as_bytes())
+    URL_SAFE_NO_PAD.encode(key.verifying_key().to_sec1_point(false).as_bytes())
 }
 
 /// Returns the header `Authorization` for a subscription. It stays the same for an hour, so that services can cache it.

@@ -10,7 +10,7 @@ use alphorn_domain::graph::VerifiedEvent;
 use alphorn_engine::RoomCommand;
 use alphorn_model::{OwnedEventId, RoomVersionId, fact::Placement};
 use proptest::prelude::{ProptestConfig, any, proptest};
-use rand::{Rng as _, SeedableRng as _, rngs::StdRng, seq::SliceRandom as _};
+use rand::{RngExt as _, SeedableRng as _, rngs::StdRng, seq::SliceRandom as _};
 use serde_json::json;
 
 use reference::Reference;

@@ -25,7 +25,7 @@ use alphorn_model::{
 };
 use alphorn_store::{Membership, Reader, Store, maintenance};
 use parking_lot::Mutex;
-use rand::{RngCore as _, SeedableRng as _, rngs::StdRng};
+use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
 use serde_json::{Map, Value, json};
 
 /// The number of users of each server.

@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use alphorn_model::{Aggregate, ApplyOutcome, Record, Seq};
 use bytes::Bytes;
-use rand::Rng as _;
+use rand::RngExt as _;
 use tokio::{sync::oneshot, time::Instant};
 
 use super::{

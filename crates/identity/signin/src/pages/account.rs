@@ -3,7 +3,7 @@
 use alphorn_model::{TimestampMs, fact::FactorKind};
 use alphorn_store::Device;
 use axum::response::Response;
-use maud::{Markup, html};
+use maud::{Html, html};
 use time::OffsetDateTime;
 
 use super::{
@@ -95,14 +95,14 @@ async fn overview(
     Ok(page.render(Text::YourAccount, &body))
 }
 
-fn row(page: Page<'_>, name: &str, detail: &Markup, (action, id): (&str, &str), label: Text) -> Markup {
+fn row(page: Page<'_>, name: &str, detail: &Html, (action, id): (&str, &str), label: Text) -> Html {
     let button = html! {
         button name="id" value=(id) aria-label={ (page.text(label)) ": " (name) } { (page.text(label)) }
     };
     html! { li { div { b { bdi { (name) } } div.hint { (detail) } } (page.form(action, &button)) } }
 }
 
-fn device_row(page: Page<'_>, proof: &Proof, device: &Device) -> Markup {
+fn device_row(page: Page<'_>, proof: &Proof, device: &Device) -> Html {
     let seen = page.context.app.last_seen().get(proof.user.as_str(), &device.device);
     let detail = html! {
         (page.with(Text::SignedInOn, &date(device.signed_in_at)))
@@ -112,13 +112,13 @@ fn device_row(page: Page<'_>, proof: &Proof, device: &Device) -> Markup {
     row(page, &name, &detail, ("sign_out", &device.device), Text::SignOut)
 }
 
-fn add_passkey(page: Page<'_>, proof: &Proof, person: &Person) -> Markup {
+fn add_passkey(page: Page<'_>, proof: &Proof, person: &Person) -> Html {
     let passkeys = Passkeys::new(page.context, &page.flow.id);
     let ceremony = passkeys.and_then(|passkeys| passkeys.start_creation(&proof.user, &person.factors));
     page.passkey_form("add_passkey", Text::AddPasskey, ceremony)
 }
 
-fn factors(page: Page<'_>, proof: &Proof, person: &Person) -> Markup {
+fn factors(page: Page<'_>, proof: &Proof, person: &Person) -> Html {
     let codes_left = page.context.service.recovery_codes_left(proof.user.as_str(), &person.factors);
     html! {
         p.hint { (page.text(Text::SecondStepHint)) }
@@ -139,7 +139,7 @@ fn factors(page: Page<'_>, proof: &Proof, person: &Person) -> Markup {
     }
 }
 
-fn totp_form(page: Page<'_>, proof: &Proof) -> Markup {
+fn totp_form(page: Page<'_>, proof: &Proof) -> Html {
     let secret = page.context.service.offered_totp_secret(&page.flow.id, proof.user.as_str(), &proof.stamp);
     let escape =
         |text: &str| form_urlencoded::byte_serialize(text.as_bytes()).collect::<String>().replace('+', "%20");
@@ -176,7 +176,7 @@ pub(super) fn recovery_codes(page: Page<'_>, codes: &[String]) -> Response {
     page.render(Text::RecoveryCodes, &body)
 }
 
-fn password_form(page: Page<'_>, keyring: &Keyring) -> Markup {
+fn password_form(page: Page<'_>, keyring: &Keyring) -> Html {
     let fields = html! {
         (keyring.renewal(page))
         (page.new_password_field())
@@ -187,7 +187,7 @@ fn password_form(page: Page<'_>, keyring: &Keyring) -> Markup {
     page.form("change_password", &fields)
 }
 
-fn deactivation_form(page: Page<'_>, proof: &Proof) -> Markup {
+fn deactivation_form(page: Page<'_>, proof: &Proof) -> Html {
     let fields = html! {
         label.check { input type="checkbox" name="erase"; (page.text(Text::Erase)) }
         label { span { (page.with(Text::TypeToConfirm, proof.user.localpart())) }

@@ -3,7 +3,7 @@
 use alphorn_model::ErrorCode;
 use axum::response::Response;
 use http::StatusCode;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{
     Failure, Outcome,
@@ -39,7 +39,7 @@ pub(super) async fn show(page: Page<'_>, proof: &Proof) -> Result<Response, Fail
 }
 
 /// Warns if the new session would replace a device of the account.
-async fn replacement(page: Page<'_>, proof: &Proof, device: Option<&str>) -> Result<Markup, Failure> {
+async fn replacement(page: Page<'_>, proof: &Proof, device: Option<&str>) -> Result<Html, Failure> {
     let Some(device) = device.filter(|_| proof.by_device.is_none()) else { return Ok(html! {}) };
     let name = page.context.service.device_name(proof.user.as_str(), device).await?;
     Ok(html! { @if let Some(name) = name { p.notice { (page.with(Text::ReplacesDevice, &name)) } } })
@@ -51,7 +51,7 @@ async fn consent(
     proof: &Proof,
     url: &str,
     name: Option<&str>,
-    warning: &Markup,
+    warning: &Html,
 ) -> Result<Response, Failure> {
     let keyring = Keyring::of(page, proof).await?;
     let recipient = recipient(url);
@@ -76,7 +76,7 @@ async fn consent(
 }
 
 /// Says what a device wants confirmed.
-pub(super) fn describe(page: Page<'_>, request: &ConfirmationRequest) -> Markup {
+pub(super) fn describe(page: Page<'_>, request: &ConfirmationRequest) -> Html {
     let what = match request.operation.as_str() {
         CROSS_SIGNING => Text::OperationResetKeys,
         "POST /account/password" => Text::OperationPassword,

@@ -8,7 +8,7 @@ use alphorn_engine::{
 use alphorn_http::settings::DIRECTORY_UNLOCKS;
 use alphorn_model::{Fact, RawJson, Refusal, fact::AccountFact};
 use alphorn_store::Reader;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::{Value, json};
 
 use super::{Failure, layout::Page};
@@ -54,7 +54,7 @@ impl Keyring {
     }
 
     /// Shows the recovery key, or else says where it is.
-    pub(super) fn recovery_key(&self, page: Page<'_>) -> Markup {
+    pub(super) fn recovery_key(&self, page: Page<'_>) -> Html {
         if !self.has_recovery_key() {
             return html! { p { (page.text(Text::KeyInWebClient)) } };
         }
@@ -69,7 +69,7 @@ impl Keyring {
     }
 
     /// Says what a reset loses, and offers the way around it.
-    pub(super) fn reset_warning(&self, page: Page<'_>) -> Markup {
+    pub(super) fn reset_warning(&self, page: Page<'_>) -> Html {
         html! {
             p.notice { (page.text(Text::ResetLosesMessages)) }
             @if self.has_recovery_key() { p { (page.text(Text::ResetIsNeedless)) } }
@@ -78,7 +78,7 @@ impl Keyring {
     }
 
     /// The fields with which a change of the password also renews the lock.
-    pub(super) fn renewal(&self, page: Page<'_>) -> Markup {
+    pub(super) fn renewal(&self, page: Page<'_>) -> Html {
         html! {
             @if self.lock.is_object() {
                 input type="hidden" name="lock" data-lock=(self.lock);
@@ -90,7 +90,7 @@ impl Keyring {
 }
 
 /// The script shows this if the sign-in did not bring a password that opens the lock. The field has no name, so it is never sent.
-fn current_password(page: Page<'_>) -> Markup {
+fn current_password(page: Page<'_>) -> Html {
     html! {
         label data-current hidden { (page.text(Text::PasswordOfMessages)) input type="password" autocomplete="current-password"; }
         p.notice data-locked role="alert" hidden { (page.text(Text::PasswordOpensNothing)) }

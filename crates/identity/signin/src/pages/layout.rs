@@ -3,10 +3,10 @@
 use std::{fmt::Write as _, sync::LazyLock};
 
 use alphorn_model::alert::Language;
-use axum::response::{Html, IntoResponse as _, Response};
+use axum::response::{IntoResponse as _, Response};
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use http::{StatusCode, header};
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 use qrcode::{Color, QrCode};
 use sha2::{Digest as _, Sha256};
 
@@ -38,13 +38,7 @@ pub(super) fn redirect(url: &str) -> Response {
         .into_response()
 }
 
-fn document(
-    context: &Context,
-    language: Language,
-    status: StatusCode,
-    title: Text,
-    body: &Markup,
-) -> Response {
+fn document(context: &Context, language: Language, status: StatusCode, title: Text, body: &Html) -> Response {
     let code = language.code();
     let page = html! {
         (DOCTYPE)
@@ -55,7 +49,7 @@ fn document(
                 meta name="robots" content="noindex";
                 title { (title.in_language(language)) " · " (context.organisation()) }
                 link rel="icon" href="/icon.svg";
-                style { (PreEscaped(STYLE)) }
+                style { (Html::from_already_escaped_const(STYLE)) }
             }
             body data-confirmed[title == Text::Confirmed] {
                 header {
@@ -63,7 +57,7 @@ fn document(
                     bdi { (context.organisation()) }
                 }
                 (body)
-                script { (PreEscaped(SCRIPT)) }
+                script { (Html::from_already_escaped_const(SCRIPT)) }
             }
         }
     };
@@ -73,7 +67,7 @@ fn document(
         (header::X_FRAME_OPTIONS, "DENY"),
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
     ];
-    (status, headers, Html(page.into_string())).into_response()
+    (status, headers, axum::response::Html(page.into_string())).into_response()
 }
 
 /// A page that only says something. `detail` is for developers.
@@ -100,7 +94,7 @@ pub(super) fn message(
     document(context, language, status, title, &body)
 }
 
-pub(super) fn qr_code(text: &str, label: &str) -> Markup {
+pub(super) fn qr_code(text: &str, label: &str) -> Html {
     let Ok(code) = QrCode::new(text) else { return html! {} };
     let (width, mut path) = (code.width(), String::new());
     for (index, _) in code.to_colors().iter().enumerate().filter(|(_, color)| **color == Color::Dark) {
@@ -122,12 +116,12 @@ impl Page<'_> {
     }
 
     /// A text with a value in place of `{}`.
-    pub(super) fn with(self, text: Text, value: &str) -> Markup {
+    pub(super) fn with(self, text: Text, value: &str) -> Html {
         let (before, after) = self.text(text).split_once("{}").unwrap_or((self.text(text), ""));
         html! { (before) bdi.value { (value) } (after) }
     }
 
-    pub(super) fn render(self, title: Text, body: &Markup) -> Response {
+    pub(super) fn render(self, title: Text, body: &Html) -> Response {
         let body = html! {
             main {
                 h1 { (self.text(title)) }
@@ -150,36 +144,36 @@ impl Page<'_> {
     }
 
     /// Renders a page whose flow is not in the browser, and that therefore cannot change its language.
-    pub(super) fn render_alone(self, title: Text, body: &Markup) -> Response {
+    pub(super) fn render_alone(self, title: Text, body: &Html) -> Response {
         let body = html! { main { h1 { (self.text(title)) } (body) } };
         document(self.context, self.flow.language, StatusCode::OK, title, &body)
     }
 
-    fn hidden_fields(self, action: &str) -> Markup {
+    fn hidden_fields(self, action: &str) -> Html {
         html! {
             input type="hidden" name="flow" value=(self.flow.id);
             input type="hidden" name="action" value=(action);
         }
     }
 
-    pub(super) fn form(self, action: &str, fields: &Markup) -> Markup {
+    pub(super) fn form(self, action: &str, fields: &Html) -> Html {
         html! { form method="post" action=(PATH) { (self.hidden_fields(action)) (fields) } }
     }
 
     /// A form that is only a button.
-    pub(super) fn action(self, action: &str, label: Text, class: &str) -> Markup {
+    pub(super) fn action(self, action: &str, label: Text, class: &str) -> Html {
         self.form(action, &html! { button class=(class) { (self.text(label)) } })
     }
 
-    pub(super) fn link(self, view: &str, label: Text) -> Markup {
+    pub(super) fn link(self, view: &str, label: Text) -> Html {
         html! { a.button href={ (PATH) "?view=" (view) } { (self.text(label)) } }
     }
 
-    pub(super) fn back(self) -> Markup {
+    pub(super) fn back(self) -> Html {
         html! { a.button.plain href={ (PATH) "?view=start" } { (self.text(Text::Back)) } }
     }
 
-    pub(super) fn code_field(self, label: Text, keyboard: &str) -> Markup {
+    pub(super) fn code_field(self, label: Text, keyboard: &str) -> Html {
         html! {
             label { (self.text(label))
                 input name="code" inputmode=(keyboard) autocomplete="one-time-code" spellcheck="false" required;
@@ -188,7 +182,7 @@ impl Page<'_> {
     }
 
     /// What the script can have to say about a password.
-    pub(super) fn password_notices(self) -> Markup {
+    pub(super) fn password_notices(self) -> Html {
         html! {
             noscript { p { (self.text(Text::PasswordIsSent)) } }
             @for (name, text) in [("sent", Text::PasswordIsSent), ("weak", Text::WeakPassword), ("differ", Text::PasswordsDiffer), ("failed", Text::Unavailable)] {
@@ -198,7 +192,7 @@ impl Page<'_> {
         }
     }
 
-    pub(super) fn new_password_field(self) -> Markup {
+    pub(super) fn new_password_field(self) -> Html {
         let length_min = self.context.app.config().password_length_min;
         html! {
             label { span { (self.with(Text::NewPassword, &length_min.to_string())) }
@@ -209,7 +203,7 @@ impl Page<'_> {
     }
 
     /// A form that the script shows and fills in, if the browser has passkeys.
-    pub(super) fn passkey_form(self, action: &str, label: Text, ceremony: Option<Ceremony>) -> Markup {
+    pub(super) fn passkey_form(self, action: &str, label: Text, ceremony: Option<Ceremony>) -> Html {
         let Some(Ceremony { options, state }) = ceremony else { return html! {} };
         html! {
             form method="post" action=(PATH) data-passkey=(options) hidden {

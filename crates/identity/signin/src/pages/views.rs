@@ -3,7 +3,7 @@
 use alphorn_http::Registration;
 use alphorn_model::fact::FactorKind;
 use axum::response::Response;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{
     Failure,
@@ -31,7 +31,7 @@ pub(super) async fn identify(page: Page<'_>) -> Result<Response, Failure> {
     })
 }
 
-fn username_field(page: Page<'_>) -> Markup {
+fn username_field(page: Page<'_>) -> Html {
     html! {
         label { (page.text(Text::Username))
             input name="username" value=(page.flow.name) autocomplete="username" autocapitalize="none" spellcheck="false" required;
@@ -46,7 +46,7 @@ fn is_at_other_address(page: Page<'_>) -> bool {
     matches!(&page.flow.goal, Goal::Authorize(request) if request.is_web_client && !is_known(&request.redirect_uri))
 }
 
-fn use_passkey(page: Page<'_>) -> Markup {
+fn use_passkey(page: Page<'_>) -> Html {
     if is_at_other_address(page) {
         return html! { p.hint { a href=(page.context.public) { (page.with(Text::OnlyAtPublicAddress, &page.context.public)) } } };
     }

@@ -25,7 +25,7 @@ pub fn parse_cas_response(bytes: &[u8]) -> Option<CasPerson> {
     loop {
         match reader.read_event().ok()? {
             Event::Start(start) if path.len() < DEPTH_MAX => {
-                path.push(String::from_utf8_lossy(start.local_name().as_ref()).into_owned());
+                path.push(start.local_name().as_ref().to_owned());
                 text.clear();
             }
             Event::End(_) => {
@@ -42,10 +42,10 @@ pub fn parse_cas_response(bytes: &[u8]) -> Option<CasPerson> {
                 }
                 path.pop();
             }
-            Event::Text(part) => text.push_str(&part.decode().ok()?),
-            Event::CData(part) => text.push_str(&part.decode().ok()?),
+            Event::Text(part) => text.push_str(&part),
+            Event::CData(part) => text.push_str(&part),
             Event::GeneralRef(entity) => {
-                text.push_str(&unescape(&format!("&{};", entity.decode().ok()?)).ok()?);
+                text.push_str(&unescape(&format!("&{};", &*entity)).ok()?);
             }
             Event::Start(_) | Event::DocType(_) => return None,
             Event::Eof => break,

@@ -123,7 +123,6 @@ impl PushServer {
     }
 
     /// Returns a function that reads the figures of this node. It does not keep the engine from stopping.
-    #[must_use]
     pub fn statistics(&self) -> StatisticsSource {
         let shared = Arc::downgrade(&self.0);
         Box::new(move || {

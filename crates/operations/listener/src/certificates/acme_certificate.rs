@@ -7,7 +7,6 @@ use std::sync::Arc;
 use alphorn_host::data_dir::{ACME_FILE, read_text};
 use alphorn_model::TimestampMs;
 use anyhow::Context as _;
-use rustls::crypto::ring;
 use rustls::sign::CertifiedKey;
 use rustls_pki_types::pem::PemObject as _;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
@@ -44,7 +43,7 @@ impl AcmeCertificate {
         });
         let key = PrivateKeyDer::from_pem_slice(pem.as_bytes())?;
         Ok(Self {
-            certified: Arc::new(CertifiedKey::from_der(chain, key, &ring::default_provider())?),
+            certified: Arc::new(CertifiedKey::from_der(chain, key, &alphorn_egress::tls_provider())?),
             directory_url: directory_url.to_owned(),
             names: names.collect(),
             not_before_ms: leaf.validity().not_before.to_unix_duration().as_secs() * 1000,

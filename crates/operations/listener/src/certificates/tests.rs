@@ -81,7 +81,7 @@ fn trusted(folder: &DataDir, certificate: &str, name: &str) -> Result<(), String
     };
     let mut roots = rustls::RootCertStore::empty();
     roots.add(read("ca.pem").remove(0)).unwrap();
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = Arc::new(alphorn_egress::tls_provider());
     let verifier = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), provider).build().unwrap();
     let (chain, name) = (read(certificate), rustls_pki_types::ServerName::try_from(name.to_owned()).unwrap());
     let judged = verifier.verify_server_cert(&chain[0], &chain[1..], &name, &[], UnixTime::now());

@@ -10,7 +10,6 @@ use alphorn_host::doctor::Finding;
 use alphorn_model::{Clock as _, SystemClock};
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::ServerCertVerifier as _;
-use rustls::crypto::ring;
 use rustls::{CertificateError, Error, RootCertStore};
 use rustls_pki_types::pem::PemObject as _;
 use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
@@ -136,7 +135,7 @@ fn verify(
     let uri: http::Uri = url.parse().map_err(|_| none())?;
     let host = uri.host().unwrap_or_default().trim_matches(['[', ']']).to_owned();
     let name = ServerName::try_from(host).map_err(|_| none())?;
-    let provider = Arc::new(ring::default_provider());
+    let provider = Arc::new(alphorn_egress::tls_provider());
     // Without any authority, nothing is trusted.
     let verifier = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), provider)
         .build()

@@ -99,7 +99,7 @@ fn sqlite_rows(
     parameters: &[Parameter<'_>],
 ) -> rusqlite::Result<Vec<Row>> {
     let mut statement = connection.prepare_cached(sql)?;
-    let names: Vec<String> = statement.column_names().into_iter().map(str::to_owned).collect();
+    let names: Vec<String> = statement.column_names().map(str::to_owned).collect();
     let parameters = parameters.iter().map(|parameter| match parameter {
         Parameter::Text(text) => rusqlite::types::Value::Text((*text).to_owned()),
         Parameter::Integer(number) => rusqlite::types::Value::Integer(*number),

@@ -98,7 +98,8 @@ impl Bucket {
                     etags.iter().map(String::as_str),
                 )
             };
-            sign(action(), Vec::new(), action().body().into())
+            let body = action().body().map_err(|_| invalid("list of parts"))?;
+            sign(action(), Vec::new(), body.into())
         };
         let response = check_status("complete an upload", self.send(request).await?)?;
 
@@ -149,7 +150,7 @@ impl Bucket {
 
         let objects = page.contents.iter().filter_map(|object| {
             let name = object.key.strip_prefix(&self.prefix)?.to_owned();
-            Some((name, object.last_modified.as_deref().and_then(parse_time)))
+            Some((name, object.last_modified.and_then(|at| u64::try_from(at.as_millisecond()).ok())))
         });
         Ok(ObjectPage { objects: objects.collect(), next: page.next_continuation_token.clone() })
     }

@@ -158,7 +158,7 @@ impl World {
                 listeners_total_max: 100,
                 threads: 3,
                 send: None,
-                cluster: Some(cluster).filter(|_| is_cluster),
+                cluster: is_cluster.then_some(cluster),
                 clock: Arc::new(clock.clone()),
                 entropy: Arc::new(SystemEntropy),
             };

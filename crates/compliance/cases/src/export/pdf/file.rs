@@ -160,7 +160,7 @@ impl Objects {
 
     fn finish(mut self) -> Vec<u8> {
         let (start, size) = (self.bytes.len(), self.offsets.len() + 1);
-        let id = format!("{:.32x}", Sha256::digest(&self.bytes));
+        let id = format!("{:.32}", hex::encode(Sha256::digest(&self.bytes)));
         self.bytes.extend(format!("xref\n0 {size}\n0000000000 65535 f \n").bytes());
         for offset in &self.offsets {
             self.bytes.extend(format!("{offset:010} 00000 n \n").bytes());

@@ -73,8 +73,9 @@ impl Frame {
             units: (0, 0),
             components: Vec::new(),
         };
-        for specification in specifications.chunks_exact(3).take(usize::from(*count)) {
-            let &[id, sampling, quantisation] = specification else { continue };
+        for &[id, sampling, quantisation] in
+            specifications.as_chunks::<3>().0.iter().take(usize::from(*count))
+        {
             let sampling = (usize::from(sampling >> 4), usize::from(sampling & 15));
             if !(1..=4).contains(&sampling.0) || !(1..=4).contains(&sampling.1) {
                 return Err(ThumbnailError::NotAnImage);

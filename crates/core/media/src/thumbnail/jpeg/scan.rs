@@ -101,8 +101,7 @@ fn begin<'a>(
     let (count, rest) = header.split_first()?;
     let (selectors, rest) = rest.split_at_checked(usize::from(*count) * 2)?;
     let mut parts = Vec::new();
-    for selector in selectors.chunks_exact(2) {
-        let &[id, table_ids] = selector else { return None };
+    for &[id, table_ids] in selectors.as_chunks::<2>().0 {
         let component = frame.components.iter().position(|component| component.id == id)?;
         if parts.iter().any(|part: &Part| part.component == component) {
             return None;

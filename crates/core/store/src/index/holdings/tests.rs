@@ -33,7 +33,7 @@ fn organisation(people: usize) -> Connection {
 
 /// Counts the steps of SQLite for a preview, and for the list of former holders.
 fn steps(people: usize) -> u64 {
-    let connection = organisation(people);
+    let mut connection = organisation(people);
     let steps = Arc::new(AtomicU64::new(0));
     let counter = Arc::clone(&steps);
     connection.progress_handler(1, Some(move || counter.fetch_add(1, Relaxed) == u64::MAX)).unwrap();
