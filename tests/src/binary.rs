@@ -59,10 +59,17 @@ fn locate(name: &str, chosen: Option<PathBuf>) -> Result<PathBuf, String> {
     if binary.is_file() { Ok(binary) } else { Err(format!("cargo build did not create {binary:?}")) }
 }
 
-/// Returns `target/debug` for `target/debug/deps/test-1234`, `target/debug/kill-test` or an example.
+/// Returns `target/debug` for a test in `target/debug/build/PACKAGE/HASH/out`, for `target/debug/kill-test` and for an example.
 fn profile_dir(executable: &Path) -> Option<&Path> {
+    /// The folders `build`, `PACKAGE`, `HASH` and `out`.
+    const TEST_DEPTH: usize = 4;
+
     let dir = executable.parent()?;
-    if dir.ends_with("deps") || dir.ends_with("examples") { dir.parent() } else { Some(dir) }
+    match dir.file_name()?.to_str()? {
+        "out" => dir.ancestors().nth(TEST_DEPTH),
+        "examples" => dir.parent(),
+        _ => Some(dir),
+    }
 }
 
 fn build(name: &str, profile_dir: &Path) -> Result<(), String> {
