@@ -68,7 +68,8 @@ fn old_records_are_read_with_repaired_contents() {
     struct Old {
         content: RawJson,
     }
-    for content in [nested(127), r#"{"a":"\ud800"}"#.to_owned(), "1e999".to_owned()] {
+    let reserved = format!(r#"{{"{RESERVED}":"1e999"}}"#);
+    for content in [nested(127), r#"{"a":"\ud800"}"#.to_owned(), "1e999".to_owned(), reserved] {
         let old: Old = serde_json::from_str(&format!(r#"{{"content":{content}}}"#)).unwrap();
         assert!(round_trips(old.content.get()), "{content}");
     }
