@@ -1,7 +1,5 @@
 //! What tests of alerts share: providers, people with addresses, and what a Matrix client sees.
 
-#![cfg_attr(not(test), expect(clippy::unwrap_used, reason = "a failed helper function fails the test"))]
-
 pub mod ari;
 pub mod asterisk;
 pub mod drill;

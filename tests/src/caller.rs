@@ -1,8 +1,4 @@
 //! A participant of calls who speaks LiveKit's protocol through real sockets, for drills and measurements.
-#![cfg_attr(
-    not(test),
-    expect(clippy::unwrap_used, reason = "a participant who fails ends the test or measurement")
-)]
 
 use std::collections::HashMap;
 use std::net::SocketAddr;

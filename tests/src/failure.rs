@@ -2,7 +2,6 @@
 
 use crate::http::{HttpError, Response};
 
-#[cfg_attr(not(test), expect(clippy::panic, reason = "a missing response fails the test"))]
 /// Returns the response, and fails the test if there is none.
 pub(crate) fn expect_response(result: Result<Response, HttpError>) -> Response {
     match result {
@@ -11,7 +10,6 @@ pub(crate) fn expect_response(result: Result<Response, HttpError>) -> Response {
     }
 }
 
-#[cfg_attr(not(test), expect(clippy::panic, reason = "an unusable server fails the test"))]
 /// Fails the test.
 pub(crate) fn fail(reason: &dyn std::fmt::Display) -> ! {
     panic!("{reason}")

@@ -1,7 +1,5 @@
 //! Everything that one person can issue or own, and whether it still works.
 
-#![cfg_attr(not(test), expect(clippy::unwrap_used, reason = "a failed helper function fails the test"))]
-
 use std::collections::BTreeSet;
 
 use http::Method;

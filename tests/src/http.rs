@@ -200,7 +200,6 @@ pub struct Response {
     pub bytes: Bytes,
 }
 
-#[cfg_attr(not(test), expect(clippy::panic, reason = "these are the assertions of tests"))]
 impl Response {
     /// Returns the body as JSON, or `null` if it is not valid JSON.
     #[must_use]

@@ -1,10 +1,5 @@
 //! A stand-in for the WebSocket of the ntfy app or of a browser.
 
-#![cfg_attr(
-    not(test),
-    expect(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test fails by panicking")
-)]
-
 use std::net::SocketAddr;
 use std::time::Duration;
 

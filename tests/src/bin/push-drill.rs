@@ -1,7 +1,5 @@
 //! Slow tests of the push server: `cargo run -p alphorn-tests --bin push-drill`. It needs more than 10,000 file descriptors.
 
-#![cfg_attr(not(test), expect(clippy::unwrap_used, reason = "a drill fails by panicking"))]
-
 use std::collections::HashSet;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
