@@ -252,9 +252,12 @@ export class Security extends Store<SecurityView> {
             await this.#keyring.beforeFirstIdentity();
             await send(null);
         };
-        // The keys may exist already, if the page was closed before they were uploaded.
-        if (!(await uploadPendingIdentity(crypto, make)))
-            await crypto.bootstrapCrossSigning({ setupNewCrossSigning: true, authUploadDeviceSigningKeys: make });
+        // The keys may exist already, if the page was closed before they were uploaded. The SDK's own way to make them
+        // stores them only after the upload, when it is too late to lock them.
+        if (!(await uploadPendingIdentity(crypto, make))) {
+            await internalsOf(crypto).olmMachine.bootstrapCrossSigning(true);
+            await uploadPendingIdentity(crypto, make);
+        }
         if ((await crypto.getKeyBackupInfo()) === null && !(await this.#isBackupOff())) await crypto.resetKeyBackup();
         this.set({ ...this.getSnapshot(), isNewIdentity: true });
     }

@@ -63,6 +63,7 @@ interface SyncInternals {
     running: boolean;
     catchingUp: boolean;
     getSyncParams(this: SyncInternals, options: unknown, since: string | null): { timeout: number; filter?: string };
+    doSyncRequest(this: SyncInternals, options: unknown, since: string | null): Promise<SyncResponse>;
     syncOpts: { cryptoCallbacks?: object };
     processSyncResponse(this: SyncInternals, about: Partial<ISyncStateData>, answer: SyncResponse): Promise<void>;
 }

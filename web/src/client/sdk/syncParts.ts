@@ -24,7 +24,14 @@ export interface SyncPart {
 }
 
 const listeners = new WeakMap<MatrixClient, (part: SyncPart) => void>();
-const { processSyncResponse } = syncPrototype;
+const { doSyncRequest, processSyncResponse } = syncPrototype;
+
+// If the client is stopped while it starts, the SDK never waits for its first request, whose end would count as uncaught.
+syncPrototype.doSyncRequest = function (options, since) {
+    const response = doSyncRequest.call(this, options, since);
+    response.catch(() => undefined);
+    return response;
+};
 
 // Other replacements of this method import this file, so that the listener receives each chunk of a large response.
 syncPrototype.processSyncResponse = async function (about, answer) {
