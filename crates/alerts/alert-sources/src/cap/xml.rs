@@ -85,7 +85,7 @@ pub(super) fn parse(bytes: &[u8]) -> Result<Element, Refusal> {
             Event::Text(text) => current.text.push_str(&text),
             Event::CData(text) => current.text.push_str(&text),
             Event::GeneralRef(name) => {
-                current.text.push_str(&unescape(&format!("&{};", &*name)).map_err(malformed)?)
+                current.text.push_str(&unescape(&format!("&{};", &*name)).map_err(malformed)?);
             }
             Event::DocType(_) => {
                 return Err(Refusal::invalid_param("document types and entities are not allowed"));
