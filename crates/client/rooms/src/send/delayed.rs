@@ -138,6 +138,12 @@ async fn schedule_event(
     let Body { delay_ms, state_key, content, sticky_duration_ms } = body;
     let query = SendQuery { sticky_duration_ms: sticky_duration_ms.or(query.sticky_duration_ms), ..query };
     let sticky_ms = query.sticky_ms(&event_type)?;
+    if client.confined_to.is_some() && (state_key.is_none() || sticky_ms.is_some()) {
+        return Err(
+            Refusal::forbidden("guests of a meeting can only schedule their leaving of the call").into()
+        );
+    }
+
     let event = NewDelayedEvent { event_type, state_key, content, delay_ms, sticky_ms, transaction };
     schedule(&app, &client, room, event).await
 }
