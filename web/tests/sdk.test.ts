@@ -18,7 +18,7 @@ import { stopSyncOnKeyStoreFailure } from "../src/client/sdk/keyPersistence.ts";
 import { filterSyncsForCrowds } from "../src/client/sdk/largeRooms.ts";
 import { refillKeysInBatches } from "../src/client/sdk/oneTimeKeys.ts";
 import { watchOwnDevices } from "../src/client/sdk/ownDevices.ts";
-import { uploadPendingIdentity } from "../src/client/sdk/pendingIdentityUpload.ts";
+import { createIdentity, resetEncryptionWith, uploadPendingIdentity } from "../src/client/sdk/pendingIdentityUpload.ts";
 import { processSyncInChunks } from "../src/client/sdk/syncChunks.ts";
 import { StoredValue } from "../src/client/storedValue.ts";
 import { KeySharing } from "../src/client/sdk/keySharing.ts";
@@ -115,6 +115,18 @@ test("no sync asks for the presence of a crowd, and only a waiting one for many 
     const filter = (limit: number) => ({ room: { timeline: { limit } }, "io.alphorn.presence_members_max": 500 });
 
     expect([null, "CATCHUP", "SYNCING"].map(filterIn)).toEqual([20, 20, 200].map(filter));
+});
+
+test("a reset has its new keys before their upload, and deletes nothing if that fails", async () => {
+    const { client, crypto, requests } = await start();
+    await uploadDeviceKeys(client);
+    const lose = () => Promise.reject(new Error("no response"));
+
+    await expect(resetEncryptionWith(crypto, () => createIdentity(crypto, lose))).rejects.toThrow("no response");
+
+    expect(await privateMasterKey(client)).toHaveLength(43);
+    expect(requests.join()).not.toContain("DELETE");
+    expect(Object.hasOwn(crypto.crossSigningIdentity, "resetCrossSigning")).toBe(false);
 });
 
 test("a new key backup deletes no other", async () => {

@@ -13,7 +13,7 @@ import { restoreDeviceKeys, type DeviceKeys } from "./deviceKeys.ts";
 import { Failure, toFailure } from "../failures.ts";
 import { readAccountData, withFailure, writeAccountData } from "../request.ts";
 import { internalsOf, type AuthCallback } from "../sdk/internals.ts";
-import { uploadPendingIdentity } from "../sdk/pendingIdentityUpload.ts";
+import { createIdentity, resetEncryptionWith, uploadPendingIdentity } from "../sdk/pendingIdentityUpload.ts";
 import { protectKeyBackups } from "../sdk/keyBackupProtection.ts";
 import { reuploadLostKeys, type BackupVersion } from "../sdk/keyBackupRepair.ts";
 import type { Reauthentication } from "../session/reauthentication.ts";
@@ -157,10 +157,15 @@ export class Security extends Store<SecurityView> {
     async resetIdentity(known?: PasswordProof): Promise<void> {
         // Asked in advance: the user can still cancel without losing anything.
         const password = await this.reauthentication.askInAdvance(true, known);
+        const crypto = this.#crypto();
+        const replace = async (): Promise<void> => {
+            await this.#reset((prove) => createIdentity(crypto, prove), this.#proving(password));
+            await this.#deleteKeyBackups();
+        };
+
         await this.#changeIdentity(async () => {
             this.#keyring.beforeReset();
-            await this.#deleteKeyBackups();
-            await this.#reset((prove) => this.#crypto().resetEncryption(prove), this.#proving(password));
+            await resetEncryptionWith(crypto, replace);
             await this.#keyring.afterReset(password);
         });
     }
@@ -252,12 +257,8 @@ export class Security extends Store<SecurityView> {
             await this.#keyring.beforeFirstIdentity();
             await send(null);
         };
-        // The keys may exist already, if the page was closed before they were uploaded. The SDK's own way to make them
-        // stores them only after the upload, when it is too late to lock them.
-        if (!(await uploadPendingIdentity(crypto, make))) {
-            await internalsOf(crypto).olmMachine.bootstrapCrossSigning(true);
-            await uploadPendingIdentity(crypto, make);
-        }
+        // The keys may exist already, if the page was closed before they were uploaded.
+        if (!(await uploadPendingIdentity(crypto, make))) await createIdentity(crypto, make);
         if ((await crypto.getKeyBackupInfo()) === null && !(await this.#isBackupOff())) await crypto.resetKeyBackup();
         this.set({ ...this.getSnapshot(), isNewIdentity: true });
     }

@@ -25,6 +25,7 @@ export interface CryptoInternals extends CryptoApi {
     olmMachine: OlmMachine;
     roomEncryptors: Record<string, RoomEncryptor>;
     keyClaimManager: { ensureSessionsForUsers(log: typeof logger, users: UserId[]): Promise<void> };
+    crossSigningIdentity: { resetCrossSigning?(): Promise<void> };
     backupManager: { deleteAllKeyBackupVersions(): Promise<void> };
     outgoingRequestProcessor: { makeOutgoingRequest(request: unknown, prove?: AuthCallback): Promise<void> };
     outgoingRequestsManager: { doProcessOutgoingRequests(): Promise<void> };

@@ -22,3 +22,17 @@ export async function uploadPendingIdentity(crypto: CryptoApi, prove: AuthCallba
     }
     return true;
 }
+
+/** Stores a new identity, and then uploads it. The SDK would store it afterwards, and lose it with the response. */
+export async function createIdentity(crypto: CryptoApi, prove: AuthCallback): Promise<void> {
+    await internalsOf(crypto).olmMachine.bootstrapCrossSigning(true);
+    await uploadPendingIdentity(crypto, prove);
+}
+
+/** The SDK's reset, with `replace` as its first step. */
+export async function resetEncryptionWith(crypto: CryptoApi, replace: () => Promise<void>): Promise<void> {
+    const { crossSigningIdentity } = internalsOf(crypto);
+    crossSigningIdentity.resetCrossSigning = replace;
+
+    await crypto.resetEncryption(() => Promise.resolve()).finally(() => delete crossSigningIdentity.resetCrossSigning);
+}
