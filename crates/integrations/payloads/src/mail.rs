@@ -50,8 +50,12 @@ impl Body {
             read(|message| text_of(message).into_owned()),
             read(|message| {
                 // A camera's picture can be a part of the body.
-                let files = message.text_body().filter(|part| !part.is_text()).chain(message.attachments());
-                files.filter_map(|part| part.attachment_name()).collect::<Vec<_>>().join(", ")
+                let files = message.text_body().filter(|part| !part.is_text() && !part.is_attachment());
+                files
+                    .chain(message.attachments())
+                    .filter_map(|part| part.attachment_name())
+                    .collect::<Vec<_>>()
+                    .join(", ")
             }),
         ]
         .join("\n");
@@ -62,5 +66,33 @@ impl Body {
         let sent_at = strict.as_ref().and_then(Message::date).as_ref().and_then(milliseconds);
 
         Self { json: Value::Null, size_bytes: bytes.len(), sender, sent_at, text }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_picture_is_named_once_wherever_it_is() {
+        let part = |headers: &str, body: &str| format!("--b\r\n{headers}\r\n\r\n{body}\r\n");
+        let text = part("Content-Type: text/plain", "Motion");
+        for disposition in ["inline", "attachment"] {
+            let headers =
+                format!("Content-Type: image/jpeg\r\nContent-Disposition: {disposition}; filename=door.jpg");
+            let mixed = format!(
+                "Content-Type: multipart/mixed; boundary=b\r\n\r\n{text}{}--b--\r\n",
+                part(&headers, "x")
+            );
+            let alternative = format!(
+                "Content-Type: multipart/alternative; boundary=a\r\n\r\n--a\r\n{mixed}\
+                 --a\r\nContent-Type: text/html\r\n\r\n<p>Motion</p>\r\n--a--\r\n"
+            );
+
+            for body in [mixed, alternative] {
+                let mail = Body::of_mail(format!("Subject: Camera\r\n{body}").as_bytes());
+                assert_eq!(mail.text, "Camera\nMotion\ndoor.jpg", "{body}");
+            }
+        }
     }
 }
