@@ -13,5 +13,6 @@ mod kill;
 mod nats;
 mod nodes;
 mod snapshots;
+mod standby_sites;
 mod three_machines;
 mod trimming;

@@ -160,7 +160,7 @@ class Drill:
         group.hospital.run("cluster standby --of rented --discard-ended-log")
         group.hospital.stop()
         group.hospital.start_standby()
-        until("the old site is the standby site", lambda: restarted_standby(group.hospital))
+        until("the old site is the standby site", lambda: Device(group.hospital).responds("/readable"))
 
         assert "Nothing is lost" in group.hospital.run("cluster promote")
         self.hospital.move_to(group.hospital)
@@ -182,14 +182,6 @@ def reply_for(text, choice):
     """A text message lists a code before each answer."""
     label = ["Coming", "Cannot come"][choice - 1]
     return re.search(rf"(\d+) = {label}", text)[1]
-
-
-def restarted_standby(machine):
-    """A node whose database has lost records ends itself, and systemd starts it again."""
-    if machine.processes["serve"].poll() is not None:
-        machine.stop()
-        machine.start_standby()
-    return Device(machine).responds("/readable")
 
 
 def check_link_refuses_deletion(group):

@@ -51,6 +51,7 @@ pub use keys::Keys;
 pub use peers::silence;
 pub use servers::{MetaGroup, MetaPeer, Servers, peer_id};
 pub use sites::{LostRecord, LostRecords, Promotion, losses::Losses, media_config};
+pub use stream::DIVERGED;
 pub use subjects::Names;
 pub use trim::TrimOutcome;
 
@@ -205,7 +206,8 @@ impl JetStreamLog {
         });
         // This comes before anything is applied: a store of another cluster must not be changed.
         match tokio::time::timeout(STARTUP_TIMEOUT, stream::prepare(&shared)).await {
-            Ok(Ok(())) | Err(_) => {}
+            // The task that follows the log marks a store that has diverged, and applies nothing to it.
+            Ok(Ok(()) | Err(stream::StreamError::Diverged)) | Err(_) => {}
             Ok(Err(stream::StreamError::Invalid(error))) => return Err(error),
             Ok(Err(stream::StreamError::Unreachable(reason))) => {
                 tracing::warn!(reason, "NATS unreachable: starting read-only");

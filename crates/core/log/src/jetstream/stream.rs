@@ -44,7 +44,12 @@ pub(super) enum StreamError {
     Unreachable(String),
     /// This node must not use it.
     Invalid(ClusterError),
+    /// This node of a standby site has records that a promotion has left behind, so its store must be built again.
+    Diverged,
 }
+
+/// Why a node of a standby site replaces its store.
+pub const DIVERGED: &str = "it has records that were not replicated before another site was promoted";
 
 impl From<ClusterError> for StreamError {
     fn from(error: ClusterError) -> Self {
@@ -57,6 +62,7 @@ impl From<StreamError> for ClusterError {
         match error {
             StreamError::Unreachable(reason) => Self::Refused(reason),
             StreamError::Invalid(error) => error,
+            StreamError::Diverged => Self::Refused(DIVERGED.to_owned()),
         }
     }
 }
@@ -75,8 +81,14 @@ pub(super) async fn prepare(shared: &SharedState) -> Result<(), StreamError> {
             "the broker reports {last} records, but this node has applied {applied}"
         )));
     }
-    check(shared, &info, applied)
-        .map_err(|reason| ClusterError::Stream { stream: shared.names.stream(), reason }.into())
+
+    let invalid = |reason| ClusterError::Stream { stream: shared.names.stream(), reason };
+    check_identity(shared, &info).map_err(invalid)?;
+    // The start makes the same check, but only if the log server responds in time.
+    if standby(&info).is_some() && overlapping_epoch(shared, &info, applied).is_some() {
+        return Err(StreamError::Diverged);
+    }
+    Ok(check_range(shared, &info, applied).map_err(invalid)?)
 }
 
 /// The state of a standby site; `None` if the stream is not a mirror.
@@ -160,8 +172,8 @@ pub(super) fn config(names: &Names, replicas: usize, metadata: HashMap<String, S
     }
 }
 
-/// Checks that a stream is the log of this cluster, has the right configuration, and is not behind this node's store.
-fn check(shared: &SharedState, info: &Info, applied: Seq) -> Result<(), String> {
+/// Checks that a stream is the log of this cluster, and has the right configuration.
+fn check_identity(shared: &SharedState, info: &Info) -> Result<(), String> {
     let (settings, names) = (&shared.settings, &shared.names);
     let found = &info.config;
     let expected = config(names, 1, HashMap::new());
@@ -211,16 +223,20 @@ fn check(shared: &SharedState, info: &Info, applied: Seq) -> Result<(), String> 
     if let Some((_, reason)) = checks.iter().find(|(is_valid, _)| !is_valid) {
         return Err((*reason).to_owned());
     }
-    check_range(shared, info, applied)
+    Ok(())
+}
+
+/// Returns a later epoch, with its first record, that has used the numbers of the store's last records again.
+fn overlapping_epoch(shared: &SharedState, info: &Info, applied: Seq) -> Option<(u32, Seq)> {
+    let applied_epoch = shared.epoch.load(Relaxed);
+    epochs(&info.config.metadata)
+        .into_iter()
+        .find(|(epoch, first)| *epoch > applied_epoch && *first <= applied)
 }
 
 /// Checks that the log contains the records that the store has applied, and the next one.
 fn check_range(shared: &SharedState, info: &Info, applied: Seq) -> Result<(), String> {
-    let found = &info.config;
-    let applied_epoch = shared.epoch.load(Relaxed);
-    if let Some((epoch, first)) =
-        epochs(&found.metadata).into_iter().find(|(epoch, first)| *epoch > applied_epoch && *first <= applied)
-    {
+    if let Some((epoch, first)) = overlapping_epoch(shared, info, applied) {
         return Err(format!(
             "its epoch {epoch} starts at record {first}, but this node has applied {applied} records of the previous epoch: \
              start the node again with a new data directory"

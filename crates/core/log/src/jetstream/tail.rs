@@ -48,6 +48,7 @@ pub(super) async fn run(shared: Arc<SharedState>, mut filter: RecordFilter) {
                 tokio::time::sleep(RETRY_INTERVAL).await;
             }
             Err(StopReason::Fenced(reason)) => break reason,
+            Err(StopReason::Diverged) => return shared.health.quarantine_store(stream::DIVERGED),
             Err(StopReason::Stopped) => return,
             Ok(never) => match never {},
         }
@@ -58,6 +59,7 @@ pub(super) async fn run(shared: Arc<SharedState>, mut filter: RecordFilter) {
 enum StopReason {
     Unreachable(String),
     Fenced(String),
+    Diverged,
     Stopped,
 }
 
@@ -78,6 +80,7 @@ impl From<StreamError> for StopReason {
                 Self::Unreachable(reason)
             }
             StreamError::Invalid(error) => Self::Fenced(ClusterError::to_string(&error)),
+            StreamError::Diverged => Self::Diverged,
         }
     }
 }
