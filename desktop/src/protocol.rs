@@ -1,5 +1,5 @@
-//! What the server sends. `docs/alerts-api.openapi.json` describes it under the tag `desktop`. Older servers lack the fields that
-//! have a default.
+//! What the server sends. `docs/openapi/alerts-api.openapi.json` describes it under the tag `desktop`. Older servers lack
+//! the fields that have a default.
 
 use serde::Deserialize;
 

@@ -39,8 +39,10 @@ async fn documented_operations_exist_and_require_an_administrator() {
     let root = administrator(&server).await;
     let alice = server.register("alice").await;
     let document = server.get(&format!("{ADMIN}/openapi.json")).await.expect_ok();
-    let written =
-        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/admin-api.openapi.json"));
+    let written = std::fs::read_to_string(concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../docs/openapi/admin-api.openapi.json"
+    ));
     assert_eq!(document, serde_json::from_str::<Value>(&written.unwrap()).unwrap());
     let mut checked = 0;
     for (path, methods) in document["paths"].as_object().unwrap() {

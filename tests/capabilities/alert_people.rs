@@ -263,7 +263,7 @@ async fn drills_say_so_first_and_reach_people_who_left_the_room_or_ignore_the_se
 async fn the_document_of_the_api_is_up_to_date() {
     let document = Server::start().await.get(&format!("{ALERTS}/openapi.json")).await.expect_ok();
     let document = serde_json::to_string_pretty(&document).unwrap() + "\n";
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/alerts-api.openapi.json");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/openapi/alerts-api.openapi.json");
     if std::env::var_os("ALPHORN_WRITE_DOCS").is_some() {
         std::fs::write(path, &document).unwrap();
     }

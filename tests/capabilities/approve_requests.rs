@@ -282,7 +282,7 @@ async fn of_three_decisions_on_three_nodes_two_count() {
 async fn the_document_of_the_api_is_up_to_date() {
     let document = Server::start().await.get(&format!("{API}/openapi.json")).await.expect_ok();
     let document = serde_json::to_string_pretty(&document).unwrap() + "\n";
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/approvals-api.openapi.json");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/openapi/approvals-api.openapi.json");
     if std::env::var_os("ALPHORN_WRITE_DOCS").is_some() {
         std::fs::write(path, &document).unwrap();
     }

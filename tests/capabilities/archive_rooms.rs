@@ -263,7 +263,7 @@ async fn a_class_is_archived_only_when_its_messages_and_keys_will_be_kept() {
 async fn the_document_of_the_api_is_up_to_date() {
     let document = Server::start().await.get(&format!("{API}/openapi.json")).await.expect_ok();
     let document = serde_json::to_string_pretty(&document).unwrap() + "\n";
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/archive-api.openapi.json");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/openapi/archive-api.openapi.json");
     if std::env::var_os("ALPHORN_WRITE_DOCS").is_some() {
         std::fs::write(path, &document).unwrap();
     }

@@ -31,8 +31,9 @@ struct Operation {
 
 impl Operation {
     fn all() -> Vec<Self> {
-        let files =
-            std::fs::read_dir(Path::new(ROOT).join("../docs")).unwrap().map(|entry| entry.unwrap().path());
+        let files = std::fs::read_dir(Path::new(ROOT).join("../docs/openapi"))
+            .unwrap()
+            .map(|entry| entry.unwrap().path());
         let mut operations = Vec::new();
         for file in files.filter(|file| file.to_string_lossy().ends_with(".openapi.json")) {
             let document: Value = serde_json::from_slice(&std::fs::read(file).unwrap()).unwrap();

@@ -63,7 +63,7 @@ async fn the_api_is_documented_and_only_for_administrators() {
         .await
         .expect_error(404, "M_NOT_FOUND");
     let document = serde_json::to_string_pretty(&document).unwrap() + "\n";
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/directory-api.openapi.json");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/openapi/directory-api.openapi.json");
     if std::env::var_os("ALPHORN_WRITE_DOCS").is_some() {
         std::fs::write(path, &document).unwrap();
     }

@@ -115,7 +115,7 @@ async fn leads(user: &User, room: &str) -> bool {
 async fn the_api_is_documented() {
     let document = Server::start().await.get(&format!("{HOLDINGS}/openapi.json")).await.expect_ok();
     let document = serde_json::to_string_pretty(&document).unwrap() + "\n";
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/holdings-api.openapi.json");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/openapi/holdings-api.openapi.json");
     if std::env::var_os("ALPHORN_WRITE_DOCS").is_some() {
         std::fs::write(path, &document).unwrap();
     }

@@ -378,7 +378,8 @@ async fn only_the_person_and_privacy_officers_have_access() {
     let document = server.get(&format!("{API}/openapi.json")).await.expect_ok();
     let register = String::from_utf8(server.run_async(&["person", "register"]).await.stdout).unwrap();
     let document = serde_json::to_string_pretty(&document).unwrap() + "\n";
-    for (name, text) in [("privacy-api.openapi.json", document), ("reference/register.md", register)] {
+    for (name, text) in [("openapi/privacy-api.openapi.json", document), ("reference/register.md", register)]
+    {
         let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs").join(name);
         if std::env::var_os("ALPHORN_WRITE_DOCS").is_some() {
             std::fs::write(&path, &text).unwrap();

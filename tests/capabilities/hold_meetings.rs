@@ -159,7 +159,7 @@ async fn the_documents_of_the_apis_are_up_to_date() {
         let document = server.get(&format!("{API}{base}/openapi.json")).await.expect_ok();
         let document = serde_json::to_string_pretty(&document).unwrap() + "\n";
 
-        let path = format!("{}/../docs/{name}-api.openapi.json", env!("CARGO_MANIFEST_DIR"));
+        let path = format!("{}/../docs/openapi/{name}-api.openapi.json", env!("CARGO_MANIFEST_DIR"));
         if std::env::var_os("ALPHORN_WRITE_DOCS").is_some() {
             std::fs::write(&path, &document).unwrap();
         }

@@ -163,7 +163,7 @@ fn has_message(export: &[Value], word: &str) -> bool {
 async fn the_document_of_the_api_is_up_to_date() {
     let document = Server::start().await.get(&format!("{API}/openapi.json")).await.expect_ok();
     let document = serde_json::to_string_pretty(&document).unwrap() + "\n";
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/compliance-api.openapi.json");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/openapi/compliance-api.openapi.json");
     if std::env::var_os("ALPHORN_WRITE_DOCS").is_some() {
         std::fs::write(path, &document).unwrap();
     }

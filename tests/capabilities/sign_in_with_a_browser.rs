@@ -29,8 +29,10 @@ async fn oauth_is_absent_without_a_usable_address() {
     server.get("/account").await.expect_error(404, "M_UNRECOGNIZED");
     assert!(!server.get("/_matrix/client/v3/login").await.expect_ok().to_string().contains("sso"));
     assert!(!server.get("/_matrix/client/versions").await.expect_ok().to_string().contains("msc4108"));
-    let written =
-        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/sign-in-api.openapi.json"));
+    let written = std::fs::read_to_string(concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../docs/openapi/sign-in-api.openapi.json"
+    ));
     let document = server.get(&format!("{API}/openapi.json")).await.expect_ok();
     assert_eq!(document, serde_json::from_str::<Value>(&written.unwrap()).unwrap());
 }

@@ -93,12 +93,12 @@ async fn figures_are_unknown_until_they_are_measured_and_survive_a_restart() {
     assert!(figure(&second, "writes")["value"].is_f64() && figure(&second, "deliveries")["value"].is_f64());
     assert_eq!(figure(&second, "backup")["grade"], "good");
 
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/operation-api.openapi.json");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/openapi/operation-api.openapi.json");
     let stored: Value = serde_json::from_str(&std::fs::read_to_string(path).unwrap()).unwrap();
     let document = server.get(&format!("{API}/openapi.json")).await.expect_ok();
     assert!(
         document == stored,
-        "docs/operation-api.openapi.json is outdated: copy it from {API}/openapi.json"
+        "docs/openapi/operation-api.openapi.json is outdated: copy it from {API}/openapi.json"
     );
 }
 

@@ -24,9 +24,9 @@ for (const api of [
     "operation",
     "privacy",
 ]) {
-    const from = new URL(`../../docs/${api}-api.openapi.json`, import.meta.url);
+    const from = new URL(`../../docs/openapi/${api}-api.openapi.json`, import.meta.url);
     const to = new URL(`../src/client/${api}/api.gen.ts`, import.meta.url);
-    const head = `/** Made by \`npm run admin-types\` from docs/${api}-api.openapi.json: do not edit. */\n`;
+    const head = `/** Made by \`npm run admin-types\` from docs/openapi/${api}-api.openapi.json: do not edit. */\n`;
     mkdirSync(new URL(".", to), { recursive: true });
     writeFileSync(to, head + astToString(await openapi(from, { defaultNonNullable: false })));
 }

@@ -29,6 +29,12 @@ test("every link and old address of the manual leads to a page or heading", () =
     expect(targets.has("/contributors/web")).toBe(false);
 });
 
+test("the address of an OpenAPI document does not depend on its folder", () => {
+    const urls = [...buildManual(readSources()).attachments.keys()];
+
+    expect(urls).toContainEqual(expect.stringMatching(/^\/assets\/manual\/admin-api\.openapi-\w{8}\.json$/));
+});
+
 describe("a manual with folders", () => {
     const files = {
         "CHANGELOG.md": "# Changelog",

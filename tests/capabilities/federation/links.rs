@@ -157,7 +157,7 @@ async fn without_federation_only_the_api_and_its_document_exist() {
 
     let document = server.get(&format!("{API}/openapi.json")).await.expect_ok();
     let document = serde_json::to_string_pretty(&document).unwrap() + "\n";
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/federation-api.openapi.json");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/openapi/federation-api.openapi.json");
     if std::env::var_os("ALPHORN_WRITE_DOCS").is_some() {
         std::fs::write(path, &document).unwrap();
     }

@@ -221,8 +221,10 @@ async fn nothing_moves_without_the_consent_of_both_accounts_and_sites() {
     let document = serde_json::to_string_pretty(
         &old.client().get(None, &format!("{API}/openapi.json")).await.unwrap().json(),
     );
-    let (document, path) =
-        (document.unwrap() + "\n", concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/moves-api.openapi.json"));
+    let (document, path) = (
+        document.unwrap() + "\n",
+        concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/openapi/moves-api.openapi.json"),
+    );
     if std::env::var_os("ALPHORN_WRITE_DOCS").is_some() {
         std::fs::write(path, &document).unwrap();
     }

@@ -36,7 +36,7 @@ async fn operator(server: &Server) -> User {
 /// Returns the method and path of each endpoint in the OpenAPI documents, with `user` for every parameter.
 fn endpoints(user: &str) -> Vec<(Method, String)> {
     let mut found = Vec::new();
-    for entry in std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs")).unwrap() {
+    for entry in std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/openapi")).unwrap() {
         let file = entry.unwrap().path();
         if !file.to_string_lossy().ends_with(".openapi.json") {
             continue;

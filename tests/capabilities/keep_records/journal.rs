@@ -360,7 +360,7 @@ async fn a_bucket_that_only_claims_object_lock_raises_the_alarm() {
 async fn the_document_of_the_api_is_up_to_date() {
     let document = Server::start().await.get("/_alphorn/v1/journal/openapi.json").await.expect_ok();
     let document = serde_json::to_string_pretty(&document).unwrap() + "\n";
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/journal-api.openapi.json");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/openapi/journal-api.openapi.json");
     if std::env::var_os("ALPHORN_WRITE_DOCS").is_some() {
         std::fs::write(path, &document).unwrap();
     }

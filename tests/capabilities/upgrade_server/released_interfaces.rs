@@ -111,7 +111,7 @@ async fn metrics(wanted: &Names) -> Names {
 }
 
 pub(crate) fn documented_routes() -> Names {
-    let files = std::fs::read_dir(format!("{ROOT}/docs")).unwrap().map(|entry| entry.unwrap().path());
+    let files = std::fs::read_dir(format!("{ROOT}/docs/openapi")).unwrap().map(|entry| entry.unwrap().path());
     let mut routes = Names::new();
     for file in files.filter(|file| file.to_string_lossy().ends_with(".openapi.json")) {
         let document: Value = serde_json::from_slice(&std::fs::read(file).unwrap()).unwrap();

@@ -102,7 +102,7 @@ impl<'a> Contents<'a> {
     /// Adds the folder `docs` with its subfolders and pictures. The alert rules link to it, because it is readable while the server is down.
     pub(super) fn add_documents(&self, tree: &mut Tree, folder: &str) -> Result<()> {
         for file in self.checkout.files()? {
-            if let Ok(name) = file.strip_prefix("docs") {
+            for name in installed_names(&file) {
                 tree.add(
                     &format!("{folder}/{}", name.display()),
                     fs::read(self.checkout.root().join(&file))?,
@@ -118,6 +118,12 @@ impl<'a> Contents<'a> {
             tree.add(&format!("{folder}/{path}"), script.as_slice());
         }
     }
+}
+
+/// Returns the paths of a file of the checkout in the installed `docs`. The OpenAPI documents are also at its top, where
+/// version 1.1 installed them.
+fn installed_names(file: &Path) -> impl Iterator<Item = &Path> {
+    ["docs", "docs/openapi"].into_iter().filter_map(move |folder| file.strip_prefix(folder).ok())
 }
 
 fn manual(program: &Path) -> Result<Vec<(String, Vec<u8>)>> {
@@ -136,4 +142,25 @@ fn manual(program: &Path) -> Result<Vec<(String, Vec<u8>)>> {
     }
     pages.sort();
     Ok(pages)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The APIs whose documents version 1.1 installed.
+    const RELEASED_APIS: &str = "admin alerts approvals appservices archive backups cases compliance conferences \
+        directory drills evidence federation integrations journal meetings moves operation privacy ringing sign-in";
+
+    #[test]
+    fn released_openapi_documents_are_installed_at_their_old_and_new_paths() {
+        let files = Checkout::find().unwrap().files().unwrap();
+        let installed: Vec<_> = files.iter().flat_map(|file| installed_names(file)).collect();
+
+        for api in RELEASED_APIS.split_whitespace() {
+            for name in [format!("{api}-api.openapi.json"), format!("openapi/{api}-api.openapi.json")] {
+                assert!(installed.contains(&Path::new(&name)), "{name}");
+            }
+        }
+    }
 }

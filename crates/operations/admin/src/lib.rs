@@ -1,6 +1,6 @@
 //! Layer 4: the administration API under `/_alphorn/admin/v1`, for the web client and for scripts, and a few endpoints
-//! for people who are not signed in. Each endpoint is one function. The OpenAPI document `docs/admin-api.openapi.json`
-//! is generated from its types, so that the two cannot differ.
+//! for people who are not signed in. Each endpoint is one function. The OpenAPI document
+//! `docs/openapi/admin-api.openapi.json` is generated from its types, so that the two cannot differ.
 
 mod api;
 mod audit;

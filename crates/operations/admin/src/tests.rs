@@ -4,14 +4,14 @@ use std::path::Path;
 
 #[test]
 fn the_document_is_up_to_date() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../docs/admin-api.openapi.json");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../docs/openapi/admin-api.openapi.json");
     let settings = serde_json::to_string_pretty(&crate::document()).unwrap() + "\n";
     if std::env::var_os("ALPHORN_WRITE_DOCS").is_some() {
         std::fs::write(&path, &settings).unwrap();
     }
     let stored = std::fs::read_to_string(&path).unwrap_or_default();
     let remedy = "run `ALPHORN_WRITE_DOCS=1 cargo test -p alphorn-admin` and review the changes";
-    assert!(stored == settings, "docs/admin-api.openapi.json is outdated: {remedy}");
+    assert!(stored == settings, "docs/openapi/admin-api.openapi.json is outdated: {remedy}");
 }
 
 #[test]

@@ -4,11 +4,11 @@ use super::Course;
 use crate::observer::{Clause, Observer};
 
 const STAYS_OPEN: Clause = Clause {
-    page: "alerts-api.openapi.json",
+    page: "openapi/alerts-api.openapi.json",
     says: "An alert stays open for its lifetime, unless somebody ends it.",
 };
 const EXPIRES: Clause =
-    Clause { page: "alerts-api.openapi.json", says: "After its lifetime, an alert ends by itself." };
+    Clause { page: "openapi/alerts-api.openapi.json", says: "After its lifetime, an alert ends by itself." };
 const ENDED: Clause = Clause { page: "alerts/update-and-end.md", says: "The all-clear ends an alert." };
 const ANSWER_COUNTS: Clause =
     Clause { page: "alerts/answer.md", says: "An answer before the end of the alert counts." };

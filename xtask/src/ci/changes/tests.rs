@@ -66,7 +66,7 @@ fn a_document_selects_the_tests_that_read_it() {
     check("README.md", "follow_the_manual::", "sign_in::");
     check("docs/decisions/0000-template.md", "tidy", "capabilities");
     check("docs/install/own-nats.md", "follow_the_manual:: nats::", "sign_in::");
-    check("docs/alerts-api.openapi.json", "alert_people:: web", "sign_in::");
+    check("docs/openapi/alerts-api.openapi.json", "alert_people:: web", "sign_in::");
 }
 
 #[test]
