@@ -7,7 +7,7 @@ export const topics: DutyTopics = {
         steps: [
             "Apri {shell.alerts} › {alerts.new} e scegli un modello.",
             "Compila i campi, ad esempio il luogo. Ciò che scrivi non viene tradotto.",
-            "Controlla i destinatari e quanti non sono raggiungibili. Per una prova attiva {alerts.drill}.",
+            "Controlla i destinatari e quanti non sono raggiungibili. Per esercitarti attiva {alerts.drill}.",
             "Per un allarme critico tieni premuto il pulsante rosso per due secondi. Altrimenti premi il pulsante e conferma. Si apre il quadro della situazione.",
         ],
         pictureAlt: "Un nuovo allarme con i destinatari e il pulsante di invio",
@@ -33,7 +33,7 @@ export const topics: DutyTopics = {
     },
     "check-in": {
         title: "Chiedere se tutti sono al sicuro",
-        intro: "La domanda viene ripetuta finché tutti hanno risposto o l’allarme termina.",
+        intro: "La domanda viene ripetuta finché non hanno risposto tutti o l’allarme non termina.",
         steps: [
             "Invia un modello che pone questa domanda, come quello standard per l’evacuazione. Se scrivi tu l’allarme, seleziona {alerts.checkIn}.",
             "Nel quadro guarda prima {alerts.helpNeeded}: mostra chi ha bisogno di aiuto e il luogo che ha indicato.",
@@ -83,24 +83,24 @@ export const topics: DutyTopics = {
     },
     roster: {
         title: "Importare un piano turni",
-        intro: "Importa il file del tuo programma di pianificazione, così gli allarmi raggiungono chi è di turno. Ti serve il ruolo {alerts.planner}.",
+        intro: "Importa in un picchetto il file del tuo programma di pianificazione, così gli allarmi raggiungono chi è in servizio. Ti serve il ruolo {alerts.planner}.",
         warning:
-            "Un file sostituisce i turni importati dalla sua prima alla sua ultima data. Usa un piano turni per ogni team.",
+            "Un file sostituisce i turni importati dalla sua prima alla sua ultima data. Crea un picchetto per ogni team.",
         steps: [
-            "Apri {shell.alerts} › {alerts.onCall}. Se il piano turni esiste già, aprilo.",
+            "Apri {shell.alerts} › {alerts.onCall}. Se il picchetto esiste già, aprilo.",
             "Seleziona {rosters.import} e scegli un file Excel, CSV o iCalendar.",
             "Alla voce {rosters.yourSheet} controlla che cosa contiene ogni colonna. Inserisci gli orari di ogni sigla e chiarisci i nomi dubbi.",
-            "Per un nuovo piano inserisci un nome e scegli la riserva, che è di turno quando non lo è nessun altro.",
+            "Per un nuovo picchetto inserisci un nome e scegli la riserva, che è in servizio quando non c’è nessun altro.",
             "Controlla i turni in {rosters.result} e seleziona {onCall.publish}.",
         ],
         notes: [
-            "Se qualcuno si ammala, apri il piano e seleziona {onCall.addOverride}. Per una semplice rotazione senza file usa {onCall.newRota}.",
+            "Se qualcuno si ammala, apri il picchetto e seleziona {onCall.addOverride}. Per una semplice rotazione senza file usa {onCall.newRota}.",
         ],
     },
     "publish-folder": {
         title: "Pubblicare un piano di emergenza",
         intro: "Responsabili di turno, pianificatori e amministratori curano la cartella di emergenza.",
-        warning: "La cartella non è crittografata end-to-end. Non inserirvi password né dati riservati.",
+        warning: "La cartella non è cifrata end-to-end. Non inserirvi password né dati riservati.",
         steps: [
             "Apri {shell.alerts} › {link.folder} › {folder.manage}.",
             "Seleziona {folder.newItem} e inserisci un piano, una lista di controllo o dei numeri. Puoi allegare un PDF o un’immagine fino a 10 MB.",

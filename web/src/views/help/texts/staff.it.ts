@@ -8,7 +8,7 @@ const OPEN_SETTINGS: Step = {
 export const topics: StaffTopics = {
     outage: {
         title: "Continuare a lavorare durante un guasto",
-        intro: "Se Alphorn è installato nella tua sede, chat, chiamate e allarmi funzionano anche senza Internet.",
+        intro: "Se Alphorn è installato nel tuo edificio, chat, chiamate e allarmi funzionano anche senza Internet.",
         warning:
             "Non uscire dall’account. I messaggi e la cartella di emergenza verrebbero rimossi dal dispositivo e potresti non riuscire più ad accedere.",
         steps: [
@@ -33,7 +33,7 @@ export const topics: StaffTopics = {
         title: "Rispondere a un allarme",
         intro: "Un allarme richiede una risposta. Se è critico, occupa tutto lo schermo e suona anche con {notifications.quiet}.",
         steps: [
-            "Leggi l’allarme. Un allarme di prova porta la scritta {alerts.drillMark}.",
+            "Leggi l’allarme. Un’esercitazione porta la scritta {alerts.drillMark}.",
             "Scegli una risposta, anche se non puoi venire. Altrimenti ricevi un sollecito e può essere allertato il tuo sostituto. {alerts.silence} non è una risposta.",
             "Segui gli aggiornamenti fino al cessato allarme. Se un allarme è soltanto scaduto, non significa che il pericolo sia passato.",
         ],
@@ -57,8 +57,8 @@ export const topics: StaffTopics = {
         ],
     },
     "help-button": {
-        title: "Chiamare aiuto da una postazione",
-        intro: "Un computer all’accoglienza o in reparto può avere un pulsante per chiamare aiuto. Chiedi al servizio informatico se il tuo ce l’ha.",
+        title: "Chiamare aiuto da un computer",
+        intro: "Un computer alla ricezione o in reparto può avere un pulsante per chiamare aiuto. Chiedi al servizio informatico se il tuo ce l’ha.",
         warning: "Se la finestra indica che la richiesta non è riuscita o non è ancora arrivata, telefona.",
         steps: [
             "Apri Alphorn per desktop dal menu del computer. Non serve accedere.",
@@ -66,7 +66,7 @@ export const topics: StaffTopics = {
             "La finestra mostra quante persone hanno accettato.",
         ],
         notes: [
-            "La tua organizzazione può avere anche un numero di allarme. Chiamalo, di’ dove sei e che cosa è successo e resta in linea finché senti che l’allarme è partito.",
+            "La tua organizzazione può avere anche un numero di allarme. Chiamalo, di’ dove sei e che cosa è successo e resta in linea finché non senti che l’allarme è partito.",
         ],
     },
     "alerts-by-phone": {
@@ -121,7 +121,7 @@ export const topics: StaffTopics = {
             "Altrimenti inserisci nome utente e password e seleziona {signin.submit}, oppure usa il pulsante per l’account della tua organizzazione.",
             {
                 computer:
-                    "Per avere Alphorn in una finestra propria, installalo dal menu del browser, se questo lo consente.",
+                    "Per avere Alphorn in una finestra separata, installalo dal menu del browser, se questo lo consente.",
                 phone: "Aggiungi Alphorn alla schermata Home dal menu del browser, o dal menu di condivisione su iPhone.",
             },
         ],
@@ -138,7 +138,7 @@ export const topics: StaffTopics = {
         steps: [
             "Quando accedi, seleziona {signin.shared}. Il browser se lo ricorda.",
             "Se ti allontani, seleziona la tua foto in basso a sinistra, poi {shell.lock}.",
-            "Quando hai finito, seleziona la tua foto, poi {shell.signOut}. I tuoi dati vengono rimossi dal computer e i nuovi messaggi ti aspettano.",
+            "Quando hai finito, seleziona la tua foto, poi {shell.signOut}. I tuoi dati vengono rimossi dal computer e ritroverai i nuovi messaggi al prossimo accesso.",
         ],
         notes: [
             "Durante un guasto blocca lo schermo invece di uscire. Lo sblocco funziona anche offline.",
@@ -208,7 +208,7 @@ export const topics: StaffTopics = {
     },
     keys: {
         title: "Leggere i vecchi messaggi su un nuovo dispositivo",
-        intro: "Di solito basta accedere per aprire i messaggi crittografati. In caso contrario, Alphorn ti chiede di verificare il dispositivo.",
+        intro: "Di solito basta accedere per aprire i messaggi cifrati. In caso contrario, Alphorn ti chiede di verificare il dispositivo.",
         steps: [
             "Seleziona {security.confirmDevice}.",
             "Usa uno dei metodi proposti, ad esempio un altro dispositivo, la frase segreta o la chiave di recupero.",
@@ -255,7 +255,7 @@ export const topics: StaffTopics = {
             "Una spunta: il messaggio è inviato. Due spunte: qualcuno lo ha letto. Un orologio: è in attesa su questo dispositivo. Se l’invio non riesce, il motivo compare in rosso.",
             "Per inviare un testo a un’ora precisa, scrivilo e seleziona l’orologio ({composer.later}).",
             "Nel menu di un messaggio trovi anche {saved.save} e {saved.remind}.",
-            "Le regole della tua organizzazione possono fermare un messaggio, ad esempio se contiene un numero di carta. I responsabili vedono i tentativi bloccati e le tue motivazioni, ma non il testo. Le altre app non applicano queste regole.",
+            "Le regole della tua organizzazione possono fermare un messaggio, ad esempio se contiene un numero di carta. I responsabili della conservazione vedono i tentativi bloccati e le tue motivazioni, ma non il testo. Le altre app non applicano queste regole.",
         ],
     },
     "catching-up": {
@@ -267,7 +267,7 @@ export const topics: StaffTopics = {
             "Per vedere solo ciò che ti riguarda, seleziona {rooms.mentions} sopra l’elenco delle chat, poi un messaggio.",
         ],
         notes: [
-            "Un messaggio risulta letto quando esso o uno successivo è comparso sul tuo schermo. Le risposte in un thread restano non lette finché non apri il thread.",
+            "Un messaggio risulta letto quando è comparso sul tuo schermo, o quando ne è comparso uno successivo. Le risposte in un thread restano non lette finché non apri il thread.",
             "Un numero con un più, come 99+, significa che potrebbero essercene altri. Nei messaggi più vecchi di quella chat non sono state cercate le menzioni.",
             "Dopo le vacanze puoi scegliere {messages.readAll} nel menu {shell.chats}.",
         ],
@@ -283,7 +283,7 @@ export const topics: StaffTopics = {
         ],
         notes: [
             "Per trovare stanze esistenti, seleziona il titolo sopra l’elenco, poi {spaces.explore}.",
-            "In una grande stanza crittografata il primo messaggio richiede più tempo: lascia aperta la finestra. Spunte e reazioni possono comparire dopo mezzo minuto.",
+            "In una grande stanza cifrata il primo messaggio richiede più tempo: lascia aperta la finestra. Spunte e reazioni possono comparire dopo mezzo minuto.",
         ],
     },
     photos: {
@@ -344,7 +344,7 @@ export const topics: StaffTopics = {
         ],
         pictureAlt: "Risultati di ricerca con le parole evidenziate",
         notes: [
-            "Nelle chat crittografate è il tuo dispositivo a cercare. Seleziona {search.older} per andare più indietro.",
+            "Nelle chat cifrate è il tuo dispositivo a cercare. Seleziona {search.older} per andare più indietro.",
             "Sul computer, Ctrl+K ti porta a una stanza, una persona o un comando.",
         ],
     },
@@ -365,14 +365,14 @@ export const topics: StaffTopics = {
     },
     privacy: {
         title: "Verificare chi può leggere una chat",
-        intro: "I messaggi crittografati sono destinati ai membri della chat. La tua organizzazione può però archiviare o sorvegliare una stanza, anche se crittografata.",
+        intro: "I messaggi cifrati sono destinati ai membri della chat. La tua organizzazione può però archiviare o supervisionare una stanza, anche se cifrata.",
         steps: [
-            "Apri i dettagli della chat. In {details.safety} vedi se è crittografata. Se non lo è, la tua organizzazione può leggerla.",
-            "Guarda se c’è un avviso sopra i messaggi. In una stanza archiviata indica per quanto tempo sono conservati, anche se modificati o eliminati, e quanti responsabili servono per aprirli.",
+            "Apri i dettagli della chat. In {details.safety} vedi se è cifrata. Se non lo è, la tua organizzazione può leggerla.",
+            "Guarda se c’è un avviso sopra i messaggi. In una stanza archiviata indica per quanto tempo sono conservati, anche se modificati o eliminati, e quanti custodi servono per aprirli.",
             "Se l’avviso dice {classes.supervised}, un programma controlla ogni nuovo messaggio e i revisori ne leggono alcuni.",
         ],
         notes: [
-            "Allarmi, risposte, cronologie degli incidenti, note di consegna e cartella di emergenza non sono crittografati end-to-end. Il server sa inoltre chi scrive a chi, e quando.",
+            "Allarmi, risposte, cronologie degli incidenti, consegne e cartella di emergenza non sono cifrati end-to-end. Il server sa inoltre chi scrive a chi, e quando.",
             "Chi entra nel tuo account può leggere i tuoi messaggi. Avvisa il servizio informatico se Alphorn segnala un accesso che non riconosci.",
         ],
     },
@@ -409,7 +409,7 @@ export const topics: StaffTopics = {
         intro: "Una riunione è una chiamata con un link. Se la tua organizzazione ammette ospiti, a loro non serve un account.",
         steps: [
             "Apri {shell.calls} › {meetings.new}.",
-            "Se serve, aggiungi titolo, orario e colleghi. Il titolo non è crittografato end-to-end.",
+            "Se serve, aggiungi titolo, orario e colleghi. Il titolo non è cifrato end-to-end.",
             "Seleziona {meetings.create}, poi {meetings.copy}, e condividi il link.",
             "All’ora stabilita seleziona {calls.join}.",
             "Fai entrare gli ospiti in attesa con {meetings.admit}. Scrivono da soli il proprio nome, quindi verifica chi sono.",
@@ -432,25 +432,25 @@ export const topics: StaffTopics = {
         ],
     },
     "ask-on-call": {
-        title: "Scrivere a chi è di turno",
-        intro: "La tua domanda va al servizio, non a una singola persona. Dopo la consegna passa a chi subentra.",
+        title: "Scrivere a chi è in servizio",
+        intro: "La tua domanda va al picchetto, non a una singola persona. Al cambio turno passa a chi subentra.",
         steps: [
             "Apri {shell.alerts} › {alerts.onCall}.",
-            "Scegli {alerts.writeToDuty}. Se il pulsante manca, scegli il nome della persona di turno.",
+            "Scegli {alerts.writeToDuty}. Se il pulsante manca, scegli il nome della persona in servizio.",
             "Scrivi la tua domanda oppure chiama.",
             "Quando hai la risposta, scegli {problems.markDone}.",
         ],
         notes: [
             "Se dopo cinque minuti nessuno ha letto la domanda, ricevi un messaggio. A quel punto puoi scegliere {problems.alert}.",
-            "La riserva e i turni successivi possono leggere la chat.",
+            "La riserva e chi ha i turni successivi possono leggere la chat.",
         ],
     },
     "take-over": {
-        title: "Prendere in consegna un turno",
+        title: "Prendere le consegne",
         intro: "Se all’inizio del tuo turno c’è ancora qualcosa in sospeso, ricevi un messaggio.",
         steps: [
             "Apri {shell.alerts} › {alerts.problems}.",
-            "Leggi la nota, i problemi e le domande.",
+            "Leggi le consegne, i problemi e le domande.",
             "Scegli {problems.takeOver}. Altrimenti dopo 15 minuti viene avvisata la riserva.",
         ],
         notes: [
@@ -461,12 +461,12 @@ export const topics: StaffTopics = {
         title: "Scambiare un turno",
         intro: "Il turno resta tuo finché l’altra persona non accetta.",
         steps: [
-            "Apri {shell.alerts} › {alerts.onCall} e scegli il tuo piano turni.",
+            "Apri {shell.alerts} › {alerts.onCall} e scegli il tuo picchetto.",
             "Seleziona {onCall.askSwap}.",
             "Indica il tuo turno, chi dovrebbe coprirlo ed eventualmente un turno in cambio.",
             "Seleziona {onCall.sendRequest}. L’altra persona risponde nella stessa pagina, con {onCall.accept} o {onCall.decline}.",
         ],
-        notes: ["Mentre sei di turno, con {onCall.note} lasci indicazioni a chi ti dà il cambio."],
+        notes: ["Mentre sei in servizio, in {onCall.note} lasci indicazioni a chi ti dà il cambio."],
     },
     approvals: {
         title: "Chiedere un’approvazione",
@@ -483,7 +483,7 @@ export const topics: StaffTopics = {
         ],
     },
     approve: {
-        title: "Approvare o rifiutare una richiesta",
+        title: "Approvare o respingere una richiesta",
         intro: "La tua firma vale esattamente per il testo che vedi.",
         steps: [
             "Apri {shell.approvals} › {approvals.inbox} e scegli la richiesta.",
