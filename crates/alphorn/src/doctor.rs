@@ -33,7 +33,7 @@ const fn patient(name: &'static str, runbook: &'static str) -> Check {
 
 const CHECKS: [(Check, Examination); 11] = [
     (
-        Check { reuse: MINUTE, ..Check::rarely("address", "runbooks.md#nobody-can-sign-in") },
+        Check { reuse: MINUTE, ..Check::rarely("address", "operate/runbooks/nobody-can-sign-in.md") },
         |config, runtime| {
             let has_calls = config.section::<CallsConfig>().enabled;
             running_name(config, runtime).map_or_else(Vec::new, |name| {
@@ -41,35 +41,40 @@ const CHECKS: [(Check, Examination); 11] = [
             })
         },
     ),
-    (patient("sites", "runbooks.md#alphornsiteunreachable"), |config, runtime| {
+    (patient("sites", "operate/runbooks/connected-systems.md#alphornsiteunreachable"), |config, runtime| {
         running_name(config, runtime)
             .map_or_else(Vec::new, |name| runtime.block_on(alphorn_federation::doctor::check(config, &name)))
     }),
-    (patient("egress", "runbooks.md#the-internet-is-gone"), |config, runtime| {
+    (patient("egress", "operate/runbooks/internet-is-gone.md"), |config, runtime| {
         Vec::from_iter(runtime.block_on(egress_proxy(config)))
     }),
-    (Check::rarely("certificate", "runbooks.md#alphorncertificateexpires").local(), |config, _| {
-        certificate::acme_failure(config).into_iter().chain(certificate::missing_secret(config)).collect()
-    }),
-    (patient("cluster", "runbooks.md#a-machine-is-gone"), |config, runtime| {
+    (
+        Check::rarely("certificate", "operate/runbooks/nobody-can-sign-in.md#alphorncertificateexpires")
+            .local(),
+        |config, _| {
+            certificate::acme_failure(config).into_iter().chain(certificate::missing_secret(config)).collect()
+        },
+    ),
+    (patient("cluster", "operate/runbooks/machine-is-gone.md"), |config, runtime| {
         runtime.block_on(alphorn_log_server::doctor::check(config))
     }),
-    (Check::rarely("failover", "cluster.md#the-public-address"), |config, runtime| {
+    (Check::rarely("failover", "install/load-balancer.md"), |config, runtime| {
         runtime.block_on(alphorn_log_server::failover::check(config))
     }),
-    (patient("standby", "runbooks.md#alphornstandbylags"), |config, runtime| {
+    (patient("standby", "operate/runbooks/replication.md#alphornstandbylags"), |config, runtime| {
         runtime.block_on(standby_sites::list(config)).iter().map(StandbySite::finding).collect()
     }),
-    (patient("upgrade", "runbooks.md#alphornupgradeoverdue"), |config, runtime| {
+    (patient("upgrade", "operate/runbooks/server-errors.md#alphornupgradeoverdue"), |config, runtime| {
         runtime.block_on(leftovers(config))
     }),
-    (Check { reuse: MINUTE, ..Check::rarely("clock", "runbooks.md#a-clock-is-wrong").local() }, |_, _| {
-        vec![machine::clock()]
-    }),
-    (patient("disk", "runbooks.md#alphornstoragelow").local(), |config, _| {
+    (
+        Check { reuse: MINUTE, ..Check::rarely("clock", "operate/runbooks/clock-is-wrong.md").local() },
+        |_, _| vec![machine::clock()],
+    ),
+    (patient("disk", "operate/runbooks/disk-is-full.md#alphornstoragelow").local(), |config, _| {
         Vec::from_iter(machine::disk(config))
     }),
-    (patient("backup", "runbooks.md#alphornbackupmissing"), |config, runtime| {
+    (patient("backup", "operate/runbooks/backups-fail.md#alphornbackupmissing"), |config, runtime| {
         // The active site makes the backups, and only it knows how they are.
         let is_standby = runtime.block_on(standby_sites::list(config)).iter().any(|site| site.here);
         if is_standby { Vec::new() } else { alphorn_backup::doctor::check(config) }

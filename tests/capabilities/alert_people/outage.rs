@@ -104,7 +104,7 @@ async fn administrators_hear_once_of_a_failure_and_of_its_end() {
     providers.sms.set(Behaviour::Fail);
     raise(&officer, plan("Fire")).await;
     wait_for_chat(&root, "first (SMS)").await;
-    assert_eq!(finding(&root, "sms/first").await["runbook"], "runbooks.md#phones-are-silent");
+    assert_eq!(finding(&root, "sms/first").await["runbook"], "operate/runbooks/phones-are-silent.md");
     server.stop().await;
     server.start_again().await;
     let root = root.with_client(server.client().clone());

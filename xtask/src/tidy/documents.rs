@@ -1,5 +1,6 @@
 //! Paths, links and anchors in documents must exist, as must the pages that the program names. Each page in `docs/`
-//! must be in an index, except for redirect pages, which only say where a page and its sections have moved.
+//! must be in an index, except for redirect pages, which only say where a page and its sections have moved. Those
+//! are for bookmarks and older versions, so nothing links to them.
 
 mod addresses;
 mod markdown;
@@ -36,19 +37,15 @@ pub(super) fn check(texts: &Texts, files: &[PathBuf]) -> Vec<Finding> {
 /// Everything to which a link can lead.
 struct Targets<'a> {
     files: &'a [PathBuf],
+    texts: &'a Texts,
     anchors: BTreeMap<&'a Path, BTreeSet<String>>,
 }
 
 impl<'a> Targets<'a> {
     fn new(texts: &'a Texts, files: &'a [PathBuf]) -> Self {
         let documents = texts.iter().filter(|(file, _)| is_document(file));
-        let anchors = documents.map(|(file, text)| {
-            // A redirect page that lists no sections has those of the new page.
-            let moved_whole = markdown::moved_to(text).filter(|_| !text.contains("<a id="));
-            let new_text = moved_whole.and_then(|target| texts.get(&linked_file(file, target)));
-            (file.as_path(), markdown::anchors(new_text.unwrap_or(text)))
-        });
-        Self { files, anchors: anchors.collect() }
+        let anchors = documents.map(|(file, text)| (file.as_path(), markdown::anchors(text)));
+        Self { files, texts, anchors: anchors.collect() }
     }
 
     /// Says what is wrong with a link in a document.
@@ -56,6 +53,9 @@ impl<'a> Targets<'a> {
         let file = linked_file(document, target);
         if !is_file_or_folder(&file, self.files) {
             return Some(format!("the link target {} does not exist", file.display()));
+        }
+        if self.texts.get(&file).is_some_and(|text| markdown::is_redirect(text)) {
+            return Some(format!("{} has moved: link to the page that it names", file.display()));
         }
 
         let (_, anchor) = target.split_once('#')?;
@@ -83,7 +83,7 @@ fn check_document(file: &Path, text: &str, targets: &Targets<'_>) -> Vec<Finding
 
 /// Checks that the nearest index above a page links to it.
 fn check_listed(page: &Path, text: &str, texts: &Texts) -> Option<Finding> {
-    if !page.starts_with("docs") || markdown::moved_to(text).is_some() {
+    if !page.starts_with("docs") || markdown::is_redirect(text) {
         return None;
     }
 

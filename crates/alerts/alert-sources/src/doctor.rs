@@ -10,7 +10,8 @@ use alphorn_model::Refusal;
 use crate::mail_port::MailPort;
 
 pub(crate) fn add_checks(node: &Node, alerts: &Alerts, port: &Arc<MailPort>) {
-    node.checks.add(Check::rarely("feeds", "runbooks.md#the-internet-is-gone"), alerts, feeds_and_webhooks);
+    let check = Check::rarely("feeds", "operate/runbooks/internet-is-gone.md");
+    node.checks.add(check, alerts, feeds_and_webhooks);
 
     let check = Check::often("incoming mail", "operate/runbooks/email-port.md").local();
     node.checks.add(check, &(alerts.clone(), Arc::clone(port)), async |(alerts, port)| {

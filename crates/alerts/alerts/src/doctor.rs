@@ -14,7 +14,7 @@ use crate::channel_status::{ChannelStatus, GatewayStatus};
 use crate::texts::{DeliveryTexts, Texts};
 use crate::{health::ordinary_budget, locations, service::Alerts};
 
-const RUNBOOK: &str = "runbooks.md#phones-are-silent";
+const RUNBOOK: &str = "operate/runbooks/phones-are-silent.md";
 const NAMED_GATEWAYS_MAX: usize = 3;
 /// Nobody is warned of shorter failures of a push gateway.
 const GATEWAY_FAILURE_MS_MIN: TimestampMs = 15_000;
@@ -27,8 +27,8 @@ pub(crate) fn add_checks(node: &Node, alerts: &Alerts) {
         ..Check::often("channels", RUNBOOK)
     };
     node.checks.add(urgent, alerts, channels);
-    node.checks.add(Check::often("names", "runbooks.md#the-internet-is-gone"), alerts, names);
-    node.checks.add(Check::often("speech", "telephones.md#speech").local(), alerts, async |alerts| {
+    node.checks.add(Check::often("names", "operate/runbooks/internet-is-gone.md"), alerts, names);
+    node.checks.add(Check::often("speech", "alerts/improve-speech.md").local(), alerts, async |alerts| {
 let voice = &alerts.settings.voice;
 let remedy = "calls use eSpeak NG instead, or only alarm tones: correct the program, and press \"Listen\" in a template";
 let failure = voice.speech.failure().filter(|_| voice.route.is_set_up());
@@ -39,7 +39,7 @@ Ok(Vec::from_iter(failure.map(|error| Finding::fault("speech", error, remedy))))
         alerts,
         crate::sites::overview::check,
     );
-    node.checks.add(Check::rarely("readiness", "outage.md#are-we-ready"), alerts, readiness::check);
+    node.checks.add(Check::rarely("readiness", "install/get-ready.md"), alerts, readiness::check);
     locations::hosts(&alerts.settings).iter().for_each(|host| alphorn_egress::keep_resolved(host));
 }
 

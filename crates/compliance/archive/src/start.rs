@@ -52,7 +52,7 @@ pub fn start(node: &Node) -> anyhow::Result<()> {
     let follower = crate::Follower::new(&node.engine, node.config.rooms.default_version.as_str().try_into()?);
     node.start_on_one_node("archive", move |engine| follower.clone().run(engine));
     node.checks.add(
-        Check::rarely("archive", "runbooks.md#alphornarchiversilent"),
+        Check::rarely("archive", "operate/runbooks/archive.md#alphornarchiversilent"),
         &node.engine,
         |engine| async move {
             let silent = || {

@@ -45,7 +45,8 @@ pub fn start(node: &Node, alerts: Arc<dyn alphorn_engine::AdministratorAlerts>) 
         };
         observed.observe("metrics of the journal", update).await;
     });
-    node.checks.add(Check::rarely("journal", "runbooks.md#alphornjournalatrisk"), &journal, check);
+    let runbook = "operate/runbooks/archive.md#alphornjournalatrisk";
+    node.checks.add(Check::rarely("journal", runbook), &journal, check);
     let running = journal.clone();
     node.start_on_one_node(LEASE, move |_| run(running.clone()));
     journal

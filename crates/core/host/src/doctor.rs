@@ -69,7 +69,7 @@ pub struct Finding {
     pub found: String,
     /// The suggested correction; empty if there is no problem.
     pub remedy: String,
-    /// A page of the manual with an anchor, such as `runbooks.md#phones-are-silent`.
+    /// A page of the manual, perhaps with an anchor, such as `operate/runbooks/phones-are-silent.md`.
     pub runbook: String,
     /// The numbers in `found`, by name.
     pub values: BTreeMap<String, u64>,
@@ -159,7 +159,7 @@ impl Finding {
             without_internet: true,
             found,
             services,
-            ..self.about("offline").with_runbook("outage.md#are-we-ready")
+            ..self.about("offline").with_runbook("install/get-ready.md")
         }
     }
 

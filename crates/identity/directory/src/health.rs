@@ -66,7 +66,7 @@ impl Health {
             findings.push(
                 Finding::problem(CHECK, found, remedy)
                     .about("removals")
-                    .with_runbook("runbooks.md#alphorndirectorywaits"),
+                    .with_runbook("operate/runbooks/connected-systems.md#alphorndirectorywaits"),
             );
         }
 

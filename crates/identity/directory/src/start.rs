@@ -62,7 +62,7 @@ pub fn start(node: &Node, app: &App) -> anyhow::Result<Router<App>> {
     node.metrics.collect(move |registry| crate::metrics::register(registry, &reported));
     let check = Check {
         interval: Duration::from_secs(10),
-        ..Check::often("directory", "runbooks.md#nobody-can-sign-in")
+        ..Check::often("directory", "operate/runbooks/nobody-can-sign-in.md")
     };
     node.checks
         .add(check, &(health, observed), |(health, directory)| async move { health.check(&directory).await });

@@ -18,7 +18,7 @@ use crate::providers::Provider;
 use crate::{SignIn, settings::PasswordMode};
 
 const CHECK: &str = "sign-in";
-const RUNBOOK: &str = "runbooks.md#nobody-can-sign-in";
+const RUNBOOK: &str = "operate/runbooks/nobody-can-sign-in.md";
 const PAGE: usize = 500;
 const NAMES_MAX: usize = 5;
 
@@ -38,7 +38,7 @@ pub(crate) fn add_checks(node: &Node, app: &App, service: &Arc<SignIn>) {
             .collect())
     });
     node.checks.add(
-        Check::rarely(CHECK, "outage.md#a-second-way-to-sign-in"),
+        Check::rarely(CHECK, "operate/second-way-to-sign-in.md"),
         &(app.clone(), Arc::clone(service)),
         count_people,
     );

@@ -55,7 +55,7 @@ impl Appservices {
             }
         });
         node.checks.add(
-            Check::rarely("bridges", "runbooks.md#alphornbridgefails"),
+            Check::rarely("bridges", "operate/runbooks/connected-systems.md#alphornbridgefails"),
             &registry,
             crate::doctor::check,
         );

@@ -20,7 +20,7 @@ pub fn check(config: &Config) -> Vec<Finding> {
         let found = format!("the server was restored to {}, and notifies nobody", format_time(at));
         return vec![
             Finding::problem("restore", found, "check the server, then run `alphorn backup resume`")
-                .with_runbook("runbooks.md#alphornmuted"),
+                .with_runbook("operate/runbooks/phones-are-silent.md#alphornmuted"),
         ];
     }
     let Some(plan) = &status.plan else { return machine::last_copy(config).into_iter().collect() };
@@ -53,7 +53,8 @@ pub fn check(config: &Config) -> Vec<Finding> {
     findings.extend(unreachable(&status).filter(|_| status.errors.is_empty()));
     if findings.is_empty() {
         findings.push(
-            rehearsal(config, &status, &plan.target).with_runbook("runbooks.md#alphornrehearsalmissing"),
+            rehearsal(config, &status, &plan.target)
+                .with_runbook("operate/runbooks/backups-fail.md#alphornrehearsalmissing"),
         );
     }
     if !plan.object_lock {
@@ -63,7 +64,7 @@ pub fn check(config: &Config) -> Vec<Finding> {
         findings.push(
             Finding::warning(CHECK, found, remedy)
                 .about("deletable")
-                .with_runbook("backups.md#against-ransomware"),
+                .with_runbook("operate/protect-backups.md"),
         );
     }
     if plan.same_disk {

@@ -58,7 +58,7 @@ impl Backups {
 
         tokio::spawn(self.clone().follow_orders());
 
-        let check = Check::often(CHECK, "backups.md#files-come-back-later").local();
+        let check = Check::often(CHECK, "operate/restore.md#files-come-back-later").local();
         node.checks.add(check, &self.file_restore, |restore| async move {
             Ok(Vec::from_iter(restore.progress().map(finding)))
         });

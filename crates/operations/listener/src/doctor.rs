@@ -73,7 +73,7 @@ pub async fn check(config: &Config, name: &str, has_calls: bool) -> Vec<Finding>
                 let found = format!("{url} is not encrypted: everybody on the network can read passwords");
                 findings.push(
                     Finding::warning("certificate", found, "use an https address")
-                        .with_runbook("installation.md#certificates"),
+                        .with_runbook("install/certificates.md"),
                 );
             }
             findings.extend(proxy::check(config, url, has_calls).await);

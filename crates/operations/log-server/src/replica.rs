@@ -63,8 +63,8 @@ fn missing_records(state: &Value, stream: &str) -> Option<u64> {
 /// Adds the check of this machine's replica.
 pub fn add_check(node: &Node) {
     let Some(cluster) = &node.cluster else { return };
-    let (check, data_dir) =
-        (Check::often(CHECK, "runbooks.md#a-replica-is-damaged").local(), &node.config.data_dir);
+    let check = Check::often(CHECK, "operate/runbooks/replication.md#a-replica-is-damaged").local();
+    let data_dir = &node.config.data_dir;
     let local = LocalCluster::read(data_dir).ok().flatten();
     let Some(own) = local.as_ref().and_then(LocalCluster::own) else {
         return node.checks.add(check, cluster, |cluster| async move {
@@ -91,7 +91,9 @@ async fn examine(replica: Arc<Replica>) -> Result<Vec<Finding>, Refusal> {
         let remedy = "free space on its disk: Alphorn then restarts the log server by itself";
         let finding =
             Finding::problem(CHECK, "the log server stores nothing, because a write has failed", remedy);
-        return Ok(vec![finding.about("disk").with_runbook("runbooks.md#alphornstoragefull")]);
+        return Ok(vec![
+            finding.about("disk").with_runbook("operate/runbooks/disk-is-full.md#alphornstoragefull"),
+        ]);
     }
     let missing = ask("/jsz?streams=true")
         .await

@@ -16,7 +16,7 @@ use crate::nats_config::file_store_bytes_max;
 use crate::replica::ask;
 
 const CHECK: &str = "file space";
-const RUNBOOK: &str = "runbooks.md#the-space-for-files-is-used-up";
+const RUNBOOK: &str = "operate/runbooks/disk-is-full.md#the-space-for-files-is-used-up";
 const REMEDY: &str =
     "enlarge the disks of all machines, delete files, or move them to an S3 store: `alphorn files move`";
 const POLL_INTERVAL: Duration = Duration::from_secs(10);

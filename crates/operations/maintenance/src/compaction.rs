@@ -55,7 +55,8 @@ where
 {
     let (engine, cluster, (failure, watcher)) =
         (node.engine.clone(), node.cluster.clone(), watch::channel(None::<String>));
-    node.checks.add(Check::rarely(CHECK, "capacity.md#compaction").local(), &watcher, |watcher| async move {
+    let check = Check::rarely(CHECK, "reference/compaction.md").local();
+    node.checks.add(check, &watcher, |watcher| async move {
         let found = watcher.borrow().as_ref().map(|why| format!("the log cannot be compacted: {why}"));
         Ok(Vec::from_iter(found.map(|found| {
             Finding::fault(CHECK, found, "check the free disk space, and do what `alphorn store check` says")

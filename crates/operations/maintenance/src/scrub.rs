@@ -28,7 +28,7 @@ use tokio::task::spawn_blocking;
 use crate::store::remedy;
 
 const CHECK: &str = "database";
-const RUNBOOK: &str = "runbooks.md#the-database-is-damaged";
+const RUNBOOK: &str = "operate/runbooks/database-is-damaged.md";
 const FILE: &str = "scrub.json";
 const FIRST_PAUSE: Duration = Duration::from_secs(10);
 const INTERVAL_MS: TimestampMs = 30 * 24 * 3_600_000;

@@ -14,7 +14,7 @@ use crate::metrics::{ClusterState, NodeState};
 use crate::monitor::Monitor;
 
 const DAY_S: u64 = 86_400;
-const MACHINE_GONE: &str = "runbooks.md#a-machine-is-gone";
+const MACHINE_GONE: &str = "operate/runbooks/machine-is-gone.md";
 /// Longer than a restart or a self-drill takes.
 const CLUSTER_PATIENCE: Duration = Duration::from_secs(120);
 const REPLICAS_TIMEOUT: Duration = Duration::from_secs(3);
@@ -24,7 +24,7 @@ pub fn add(node: &Node, monitor: &Arc<Monitor>) {
     crate::overload::watch(node);
     let context = (Arc::clone(monitor), node.members.clone());
     node.checks.add(
-        Check::often("node", "runbooks.md#messages-wait").local(),
+        Check::often("node", "operate/runbooks/messages-wait.md").local(),
         &context,
         |(monitor, members)| async move {
             let state = monitor.state().await;
@@ -54,7 +54,7 @@ pub fn add(node: &Node, monitor: &Arc<Monitor>) {
 fn writes(state: &NodeState) -> Option<Finding> {
     if state.cluster.is_some_and(|cluster| cluster.is_fenced) {
         let finding = Finding::problem("node", "it is fenced, and serves nobody", "its log says why");
-        return Some(finding.with_runbook("runbooks.md#alphornnodefenced"));
+        return Some(finding.with_runbook("operate/runbooks/replication.md#alphornnodefenced"));
     }
     let is_standby = state.cluster.is_some_and(|cluster| cluster.is_standby);
     (!state.is_writable && !is_standby)
@@ -71,7 +71,8 @@ fn clock(members: &Members) -> Option<Finding> {
         }
     };
     let remedy = "set the clocks, and give all machines a time server in the house";
-    Some(Finding::fault("clock", found, remedy).about("cluster").with_runbook("runbooks.md#a-clock-is-wrong"))
+    let runbook = "operate/runbooks/clock-is-wrong.md";
+    Some(Finding::fault("clock", found, remedy).about("cluster").with_runbook(runbook))
 }
 
 /// ACME renews after half of the lifetime, which can be only a few days.
@@ -86,7 +87,8 @@ fn expiry((start_s, end_s): (u64, u64), now_s: u64) -> Option<Finding> {
     let remedy = "renew it: browsers refuse an expired certificate, and allow no exception";
     let finding =
         if left_s < 7 * DAY_S { Finding::problem } else { Finding::fault }("certificate", found, remedy);
-    Some(finding.about("expiry").with_runbook("runbooks.md#alphorncertificateexpires"))
+    let runbook = "operate/runbooks/nobody-can-sign-in.md#alphorncertificateexpires";
+    Some(finding.about("expiry").with_runbook(runbook))
 }
 
 async fn machines(

@@ -13,7 +13,7 @@ type ByPriority<M> = Family<[(&'static str, &'static str); 1], M>;
 
 pub(crate) fn watch(node: &Node) {
     let scheduler = node.engine.scheduler().clone();
-    let check = Check::often(CHECK, "runbooks.md#the-server-is-overloaded").local();
+    let check = Check::often(CHECK, "operate/runbooks/server-is-slow.md").local();
     node.checks.add(check, &node.engine, |engine| async move { Ok(Vec::from_iter(examine(&engine))) });
     node.metrics.collect(move |registry| register(registry, &scheduler));
 }

@@ -19,17 +19,20 @@ pub(super) fn named_in<'a>(file: &Path, text: &'a str) -> Vec<(usize, &'a str)> 
         .zip(text.lines())
         .filter(|(_, line)| line.contains(".md"))
         .flat_map(|(number, line)| {
-            line.split(ends_word).filter_map(address).map(move |found| (number, found))
+            line.split(ends_word)
+                .filter_map(move |word| address(word, line))
+                .map(move |found| (number, found))
         })
         .collect()
 }
 
-fn address(word: &str) -> Option<&str> {
+fn address<'a>(word: &'a str, line: &str) -> Option<&'a str> {
     let word = word.trim_end_matches('.');
     let (_, anchor) = word.split_once(".md")?;
     let in_folder = MANUAL_FOLDERS.iter().find_map(|folder| Some(word.split_once(folder)?.1));
 
-    // The `runbook` of a finding has an anchor and no `docs/`. Names in capitals are not pages of the manual.
-    let found = in_folder.or_else(|| anchor.starts_with('#').then_some(word))?;
+    // The `runbook` of a finding is a whole string without `docs/`. Names in capitals are not pages of the manual.
+    let is_runbook = anchor.starts_with('#') || line.contains(&format!("\"{word}\""));
+    let found = in_folder.or_else(|| is_runbook.then_some(word))?;
     found.starts_with(|letter: char| letter.is_ascii_lowercase()).then_some(found)
 }

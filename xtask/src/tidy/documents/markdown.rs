@@ -28,10 +28,9 @@ pub(super) fn link_targets(line: &str) -> impl Iterator<Item = &str> {
         .filter(|target| !target.contains("://") && !target.starts_with("mailto:"))
 }
 
-/// Returns the new address if the document is a redirect page.
-pub(super) fn moved_to(text: &str) -> Option<&str> {
-    let (_title, body) = text.split_once("\n\n")?;
-    link_targets(body.strip_prefix(MOVED)?).next()
+/// Returns true if the document only says where a page has moved.
+pub(super) fn is_redirect(text: &str) -> bool {
+    text.split_once("\n\n").is_some_and(|(_title, body)| body.starts_with(MOVED))
 }
 
 /// Returns the anchors of all headings and `<a id="…">` elements. A repeated heading gets a number.

@@ -54,9 +54,10 @@ fn anchors_must_exist() {
 }
 
 #[test]
-fn only_a_redirect_page_without_a_list_passes_anchors_on() {
-    assert_eq!(findings("README.md", "[a](docs/moved.md#steps), [b](docs/split.md#old)"), 0);
-    assert_eq!(findings("README.md", "[a](docs/moved.md#gone), [b](docs/split.md#steps)"), 2);
+fn nothing_links_to_a_redirect_page() {
+    assert_eq!(findings("README.md", "[a](docs/moved.md), [b](docs/split.md#old)"), 2);
+    assert_eq!(findings("crates/alphorn/src/main.rs", "see docs/moved.md. (\"split.md#old\")"), 2);
+    assert_eq!(findings("docs/older.md", "# Older\n\nThis page has moved to [Moved](moved.md)."), 1);
 }
 
 #[test]
@@ -82,12 +83,12 @@ fn code_blocks_are_ignored() {
 
 #[test]
 fn addresses_in_messages_findings_and_alert_rules_are_checked() {
-    let text =
-        "see docs/split.md. (\"split.md#old\") file:///usr/share/doc/alphorn/split.md#old CHANGELOG.md";
+    let text = "see docs/operate/restore.md. (\"operate/restore.md\", \"operate/restore.md#own\") \
+                file:///usr/share/doc/alphorn/operate/restore.md#own \"CHANGELOG.md\" bench/restore.md";
 
     assert_eq!(findings("packaging/alerts.yml", text), 0);
-    assert_eq!(findings("packaging/alerts.yml", &text.replace("old", "gone")), 2);
-    assert_eq!(findings("crates/alphorn/src/main.rs", &text.replace("split", "gone")), 3);
+    assert_eq!(findings("packaging/alerts.yml", &text.replace("own", "gone")), 2);
+    assert_eq!(findings("crates/alphorn/src/main.rs", &text.replace("restore", "gone")), 4);
 }
 
 #[test]

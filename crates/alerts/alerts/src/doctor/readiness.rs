@@ -50,7 +50,7 @@ pub(super) async fn check(alerts: Alerts) -> Result<Vec<Finding>, Refusal> {
     findings.push(
         rehearsal(last, engine.now_ms())
             .without_internet(Vec::new())
-            .with_runbook("outage.md#rehearsing-the-outage"),
+            .with_runbook("operate/rehearse-an-outage.md"),
     );
     Ok(findings)
 }

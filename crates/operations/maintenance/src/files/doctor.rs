@@ -11,7 +11,7 @@ const CHECK: &str = "files";
 const NAMED_MAX: usize = 5;
 
 pub(super) fn add_check(node: &Node, files: &Files) {
-    let check = Check::often(CHECK, "runbooks.md#the-store-of-files-fails").local();
+    let check = Check::often(CHECK, "operate/runbooks/files-do-not-open.md#the-store-of-files-fails").local();
 
     node.checks.add(check, files, |files| async move {
         let mut findings = examine_buckets(&files).await;
@@ -69,5 +69,6 @@ async fn lost_files(files: &Files) -> Result<Option<Finding>, Refusal> {
     let found = format!("uploaded files are missing or damaged: {}{more}", named.join(", "));
     let finding = Finding::fault(CHECK, found, LOST_FILES_REMEDY).about("lost");
 
-    Ok((!named.is_empty()).then(|| finding.with_runbook("runbooks.md#files-are-damaged")))
+    Ok((!named.is_empty())
+        .then(|| finding.with_runbook("operate/runbooks/files-do-not-open.md#files-are-damaged")))
 }
