@@ -3,11 +3,11 @@ import type { DutyTopics } from "../topic.ts";
 export const topics: DutyTopics = {
     "send-alert": {
         title: "Einen Alarm senden",
-        intro: "Sie brauchen das Recht, Alarme zu senden. Es wird von der Administration vergeben.",
+        intro: "Sie brauchen das Recht, Alarme zu senden. Sie erhalten es von einem Admin.",
         steps: [
             "Öffnen Sie {shell.alerts} › {alerts.new} und wählen Sie eine Vorlage.",
             "Füllen Sie die Platzhalter aus, etwa den Ort. Ihre Eingaben werden nicht übersetzt.",
-            "Prüfen Sie, wer alarmiert wird und wie viele nicht erreichbar sind. Für einen Probealarm schalten Sie {alerts.drill} ein.",
+            "Prüfen Sie, wer alarmiert wird und wie viele nicht erreichbar sind. Für eine Übung schalten Sie {alerts.drill} ein.",
             "Halten Sie bei einem kritischen Alarm die rote Schaltfläche zwei Sekunden gedrückt. Sonst wählen Sie die Schaltfläche und bestätigen. Danach öffnet sich die Übersicht.",
         ],
         pictureAlt: "Ein neuer Alarm mit den Empfängern und der Schaltfläche zum Senden",
@@ -99,7 +99,7 @@ export const topics: DutyTopics = {
     },
     "publish-folder": {
         title: "Einen Notfallplan veröffentlichen",
-        intro: "Einsatzleitung, Planung und Administration pflegen den Notfallordner.",
+        intro: "Einsatzleitung, Planung und Admins pflegen den Notfallordner.",
         warning:
             "Der Ordner ist nicht Ende-zu-Ende-verschlüsselt. Passwörter und vertrauliche Daten gehören nicht hinein.",
         steps: [

@@ -14,18 +14,18 @@ export const topics: StaffTopics = {
         steps: [
             {
                 computer: "Bleiben Sie mit dem Netz Ihrer Organisation verbunden.",
-                phone: "Verbinden Sie sich mit dem WLAN Ihrer Organisation. Bleiben Sie verbunden, auch wenn das Telefon meldet, es habe kein Internet.",
+                phone: "Verbinden Sie sich mit dem WLAN Ihrer Organisation. Bleiben Sie verbunden, auch wenn das Handy meldet, es habe kein Internet.",
             },
             {
                 computer:
                     "Lassen Sie Alphorn offen, stellen Sie den Ton laut und klicken Sie einmal in die Seite, damit der Browser Töne zulässt.",
-                phone: "Lassen Sie Alphorn auf dem Bildschirm offen, stellen Sie den Ton laut und laden Sie das Telefon.",
+                phone: "Lassen Sie Alphorn auf dem Bildschirm offen, stellen Sie den Ton laut und laden Sie das Handy auf.",
             },
             "Beantworten Sie jeden Alarm, auch wenn Sie nicht kommen können.",
             "Ist auch Alphorn offline, finden Sie Pläne und Telefonnummern unter {shell.alerts} › {link.folder}. Wenn es eilt, rufen Sie an oder gehen Sie vorbei.",
         ],
         notes: [
-            "Ohne Internet erhält ein gesperrtes iPhone keine Mitteilungen, die meisten anderen Telefone ebenso wenig.",
+            "Ohne Internet erhält ein gesperrtes iPhone keine Benachrichtigungen, die meisten anderen Handys ebenso wenig.",
             "Fällt Ihre übliche Anmeldung aus, verwenden Sie einen Passkey oder {signin.withPhone}, oder bitten Sie die IT um einen Einmalcode.",
         ],
     },
@@ -33,7 +33,7 @@ export const topics: StaffTopics = {
         title: "Auf einen Alarm antworten",
         intro: "Ein Alarm verlangt eine Antwort. Ein kritischer Alarm füllt den Bildschirm und ertönt auch bei {notifications.quiet}.",
         steps: [
-            "Lesen Sie den Alarm. Ein Probealarm ist mit {alerts.drillMark} gekennzeichnet.",
+            "Lesen Sie den Alarm. Eine Übung ist mit {alerts.drillMark} gekennzeichnet.",
             "Wählen Sie eine Antwort, auch wenn Sie nicht kommen können. Sonst werden Sie erinnert, und Ihre Stellvertretung wird womöglich alarmiert. {alerts.silence} ist keine Antwort.",
             "Achten Sie bis zur Entwarnung auf Aktualisierungen. Ist ein Alarm bloss abgelaufen, kann die Gefahr weiter bestehen.",
         ],
@@ -41,7 +41,7 @@ export const topics: StaffTopics = {
         notes: [
             "Bis zum Ende des Alarms können Sie Ihre Antwort unter {shell.alerts} › {alerts.inbox} ändern.",
             "Ohne Verbindung wartet Ihre Antwort auf dem Gerät, und ein Hinweis zeigt, dass sie noch niemand erhalten hat. Gesendet wird sie nur, solange Alphorn offen ist.",
-            "Ein stiller Alarm, etwa bei einer Bedrohung, erscheint ohne Ton. Schalten Sie auch Ihr Telefon stumm, denn andere Nachrichten und Anrufe klingeln weiterhin.",
+            "Ein stiller Alarm, etwa bei einer Bedrohung, erscheint ohne Ton. Schalten Sie auch Ihr Handy stumm, denn andere Nachrichten und Anrufe klingeln weiterhin.",
             "Ist ein Alarm übersetzt, erhalten Sie ihn in der Sprache, die Sie in den Einstellungen gewählt haben.",
         ],
     },
@@ -77,7 +77,7 @@ export const topics: StaffTopics = {
         steps: [
             "Nehmen Sie ab und hören Sie zu.",
             "Drücken Sie die Ziffer für Ihre Antwort. Abnehmen ist keine Antwort. Eine Aktualisierung oder die Entwarnung bestätigen Sie mit 1.",
-            "Ein gemeinsam genutztes Telefon fragt danach, wer antwortet. Wählen Sie Ihren Namen, oder 0, wenn er nicht genannt wird.",
+            "Ein gemeinsam genutztes Telefon fragt anschliessend, wer antwortet. Wählen Sie Ihren Namen, oder 0, wenn er nicht genannt wird.",
         ],
         notes: [
             "Haben Sie den Anruf verpasst, rufen Sie vom selben Telefon zurück. Das geht, wenn Ihre Organisation es eingeschaltet hat.",
@@ -86,7 +86,7 @@ export const topics: StaffTopics = {
     },
     folder: {
         title: "Den Notfallordner öffnen",
-        intro: "Ihr eigenes Telefon oder Ihr Computer speichert Pläne, Checklisten und Nummern. So haben Sie sie auch, wenn der Server ausfällt.",
+        intro: "Ihr eigenes Handy oder Ihr Computer speichert Pläne, Checklisten und Nummern. So haben Sie sie auch, wenn der Server ausfällt.",
         steps: [
             "Öffnen Sie {shell.alerts} › {link.folder}.",
             "Prüfen Sie das Datum oben. Es zeigt, wie alt Ihre Kopie ist.",
@@ -150,18 +150,18 @@ export const topics: StaffTopics = {
         ],
     },
     "add-phone": {
-        title: "Ihr Telefon hinzufügen",
-        intro: "Ein Scan genügt, und Ihr Telefon ist samt früheren Nachrichten angemeldet. Sie brauchen dazu einen Computer, an dem Sie angemeldet sind.",
+        title: "Ihr Handy hinzufügen",
+        intro: "Ein Scan genügt, und Ihr Handy ist samt früheren Nachrichten angemeldet. Sie brauchen dazu einen Computer, an dem Sie angemeldet sind.",
         steps: [
             "Klicken Sie am Computer unten links auf Ihr Bild und dann auf {shell.settings} › {shell.addPhone}.",
             "Wählen Sie {security.phoneBrowser} oder {security.phoneApp}. Den Notfallordner gibt es nur im Browser.",
-            "Scannen Sie den Code mit der Kamera des Telefons oder in Element X. Erscheint zuerst ein Code für ein Zertifikat, folgen Sie dessen Anleitung.",
-            "Geben Sie am Computer die zwei Ziffern ein, die Ihr Telefon zeigt, und wählen Sie {security.allowDevice}. Geben Sie nie Ziffern ein, die Ihnen jemand anderes nennt.",
-            "Schalten Sie die Mitteilungen wie beschrieben ein und senden Sie einen Test.",
+            "Scannen Sie den Code mit der Kamera des Handys oder in Element X. Erscheint zuerst ein Code für ein Zertifikat, folgen Sie dessen Anleitung.",
+            "Geben Sie am Computer die zwei Ziffern ein, die Ihr Handy zeigt, und wählen Sie {security.allowDevice}. Geben Sie nie Ziffern ein, die Ihnen jemand anderes nennt.",
+            "Schalten Sie die Benachrichtigungen wie beschrieben ein und senden Sie einen Test.",
         ],
-        pictureAlt: "Die Seite, auf der Sie ein Telefon hinzufügen",
+        pictureAlt: "Die Seite, auf der Sie ein Handy hinzufügen",
         notes: [
-            "Ohne Computer öffnen Sie die Alphorn-Adresse im Browser des Telefons und melden sich dort an.",
+            "Ohne Computer öffnen Sie die Alphorn-Adresse im Browser des Handys und melden sich dort an.",
             "Fragt eine App nach dem Wiederherstellungsschlüssel, finden Sie ihn unter {shell.addPhone}. Setzen Sie Ihre Schlüssel nicht in der App zurück.",
         ],
     },
@@ -173,16 +173,16 @@ export const topics: StaffTopics = {
             "Öffnen Sie {notifications.ring}",
             {
                 computer:
-                    "Schalten Sie {notifications.whenClosed} ein und erlauben Sie Mitteilungen. Der Browser muss weiterlaufen.",
-                phone: "Schalten Sie {notifications.whenClosed} ein und erlauben Sie Mitteilungen. Auf dem iPhone legen Sie Alphorn zuerst auf den Home-Bildschirm und melden sich dort an.",
+                    "Schalten Sie {notifications.whenClosed} ein und erlauben Sie Benachrichtigungen. Der Browser muss weiterlaufen.",
+                phone: "Schalten Sie {notifications.whenClosed} ein und erlauben Sie Benachrichtigungen. Auf dem iPhone legen Sie Alphorn zuerst auf den Home-Bildschirm und melden sich dort an.",
             },
             {
                 computer: "Wählen Sie {notifications.test}, schliessen Sie das Fenster und achten Sie auf den Ton.",
-                phone: "Tippen Sie auf {notifications.test}, sperren Sie das Telefon und achten Sie auf den Ton.",
+                phone: "Tippen Sie auf {notifications.test}, sperren Sie das Handy und achten Sie auf den Ton.",
             },
         ],
         notes: [
-            "Diese Mitteilungen ertönen einmal und brauchen meist das Internet. Wählen Sie für Android auf derselben Seite {notifications.loudCreate}: Ein kritischer Alarm klingelt dann, bis Sie reagieren.",
+            "Diese Benachrichtigungen ertönen einmal und brauchen meist das Internet. Wählen Sie für Android auf derselben Seite {notifications.loudCreate}: Ein kritischer Alarm klingelt dann, bis Sie reagieren.",
             "An einem gemeinsam genutzten Computer klingelt der Browser nur, solange Alphorn offen ist.",
         ],
     },
@@ -256,7 +256,7 @@ export const topics: StaffTopics = {
         ],
         pictureAlt: "Ein Raum mit Nachrichten und dem Eingabefeld",
         notes: [
-            "Ein Haken heisst gesendet, zwei heissen von jemandem gelesen. Bei einer Uhr wartet die Nachricht auf diesem Gerät. Lässt sie sich nicht senden, steht der Grund in Rot dabei.",
+            "Ein Häkchen heisst gesendet, zwei heissen von jemandem gelesen. Bei einer Uhr wartet die Nachricht auf diesem Gerät. Lässt sie sich nicht senden, steht der Grund in Rot dabei.",
             "Um einen Text zu einer bestimmten Zeit zu senden, schreiben Sie ihn und wählen Sie die Uhr ({composer.later}).",
             "Im Menü einer Nachricht finden Sie auch {saved.save} und {saved.remind}.",
             "Regeln Ihrer Organisation können eine Nachricht anhalten, etwa wegen einer Kartennummer. Die Verantwortlichen sehen blockierte Versuche und Ihre Begründungen, aber nicht den Text. Andere Apps prüfen diese Regeln nicht.",
@@ -287,7 +287,7 @@ export const topics: StaffTopics = {
         ],
         notes: [
             "Bestehende Räume finden Sie über den Titel oberhalb der Liste, unter {spaces.explore}.",
-            "In einem grossen verschlüsselten Raum dauert Ihre erste Nachricht länger. Lassen Sie das Fenster offen. Haken und Reaktionen erscheinen bis zu einer halben Minute später.",
+            "In einem grossen verschlüsselten Raum dauert Ihre erste Nachricht länger. Lassen Sie das Fenster offen. Häkchen und Reaktionen erscheinen bis zu einer halben Minute später.",
         ],
     },
     photos: {
@@ -328,7 +328,7 @@ export const topics: StaffTopics = {
             "Schreiben und senden Sie die Nachricht.",
         ],
         notes: [
-            "Eine kritische Nachricht bleibt bei allen oben auf dem Bildschirm, bis sie {timeline.understood} wählen. Sie sehen, wie viele bestätigt haben.",
+            "Eine kritische Nachricht bleibt oben auf dem Bildschirm, bis man {timeline.understood} wählt. Sie sehen, wie viele bestätigt haben.",
             "Um eine einzelne Person zu benachrichtigen, tippen Sie @ und den Namen. Ist er nicht eindeutig, weist das Eingabefeld darauf hin. Greifen Sie im Notfall zum Telefon.",
         ],
     },
@@ -354,7 +354,7 @@ export const topics: StaffTopics = {
     },
     quiet: {
         title: "Ungestört arbeiten",
-        intro: "Sie können Mitteilungen pausieren. Dringende und kritische Nachrichten und Alarme kommen trotzdem durch.",
+        intro: "Sie können Benachrichtigungen pausieren. Dringende und kritische Nachrichten und Alarme kommen trotzdem durch.",
         steps: [
             OPEN_SETTINGS,
             "Öffnen Sie {settings.notifications}.",
@@ -388,7 +388,7 @@ export const topics: StaffTopics = {
             "Erlauben Sie das Mikrofon, falls der Browser fragt.",
             {
                 computer: "M schaltet das Mikrofon stumm, V die Kamera ein oder aus, und S teilt den Bildschirm.",
-                phone: "Lassen Sie Alphorn im Vordergrund: Beim Wechsel in eine andere App kann das Telefon das Mikrofon abschalten.",
+                phone: "Lassen Sie Alphorn im Vordergrund: Beim Wechsel in eine andere App kann das Handy das Mikrofon abschalten.",
             },
             "Mit {calls.leave} beenden Sie das Gespräch.",
         ],
@@ -436,8 +436,8 @@ export const topics: StaffTopics = {
         ],
     },
     "ask-on-call": {
-        title: "Dem Dienst schreiben",
-        intro: "Ihre Frage geht an den Dienst, nicht an eine einzelne Person. Nach der Übergabe liegt sie bei der Ablösung.",
+        title: "Den Diensthabenden schreiben",
+        intro: "Ihre Frage geht immer an die Person, die gerade Dienst oder Pikett hat. Nach der Übergabe liegt sie bei der Ablösung.",
         steps: [
             "Öffnen Sie {shell.alerts} › {alerts.onCall}.",
             "Wählen Sie {alerts.writeToDuty}. Fehlt die Schaltfläche, wählen Sie den Namen der Person, die Dienst hat.",
@@ -446,7 +446,7 @@ export const topics: StaffTopics = {
         ],
         notes: [
             "Hat nach fünf Minuten niemand Ihre Frage gelesen, erhalten Sie eine Nachricht. Sie können dann {problems.alert} wählen.",
-            "Die Reserve und die nächsten Dienste können mitlesen.",
+            "Mitlesen können auch die Reserve und wer als Nächstes Dienst hat.",
         ],
     },
     "take-over": {
@@ -461,11 +461,11 @@ export const topics: StaffTopics = {
     },
     "swap-shift": {
         title: "Einen Dienst tauschen",
-        intro: "Der Dienst bleibt Ihrer, bis die andere Person zusagt.",
+        intro: "Sie bleiben eingeteilt, bis die andere Person zusagt.",
         steps: [
             "Öffnen Sie {shell.alerts} › {alerts.onCall} und wählen Sie Ihren Dienstplan.",
             "Wählen Sie {onCall.askSwap}.",
-            "Geben Sie Ihren Dienst an, wer ihn übernehmen soll und, wenn Sie möchten, einen Dienst im Gegenzug.",
+            "Wählen Sie Ihren Dienst und die Person, die ihn übernehmen soll. Sie können im Gegenzug einen ihrer Dienste übernehmen.",
             "Wählen Sie {onCall.sendRequest}. Die andere Person antwortet auf derselben Seite mit {onCall.accept} oder {onCall.decline}.",
         ],
         notes: ["Während Ihres Dienstes hinterlassen Sie unter {onCall.note} Hinweise für Ihre Ablösung."],
