@@ -14,7 +14,7 @@ export const topics: DutyTopics = {
         notes: [
             "Sans connexion, une alerte ne part pas d’elle-même plus tard. Si elle n’est pas confirmée, renvoyez-la depuis le même formulaire : personne n’est alerté deux fois.",
             "{alerts.testWithMe} n’envoie un exercice qu’à vous.",
-            "Si votre organisation a plusieurs sites, choisissez {alerts.everybodyAtAllSites} pour les atteindre tous. Si une liaison est coupée, votre site alerte lui-même ces personnes. Vérifiez alors qui n’a pas été atteint.",
+            "Si votre organisation a plusieurs sites, choisissez {alerts.everybodyAtAllSites} pour tous les alerter. Si une liaison est coupée, votre site alerte lui-même ces personnes. Vérifiez alors qui n’a pas été joint.",
         ],
     },
     board: {
@@ -38,14 +38,14 @@ export const topics: DutyTopics = {
             "Envoyez un modèle qui pose cette question, comme le modèle standard d’évacuation. Si vous rédigez l’alerte vous-même, cochez {alerts.checkIn}.",
             "Sur le tableau de suivi, regardez d’abord {alerts.helpNeeded}. Vous y voyez qui a besoin d’aide et le lieu indiqué.",
             "Les appels à l’aide parviennent aux responsables de garde sous forme d’alertes distinctes. Répondez que vous intervenez : la personne voit alors votre nom.",
-            "Recherchez les personnes figurant sous {alerts.missing} avant de lever l’alerte.",
+            "Recherchez les personnes figurant sous {alerts.missing} avant de terminer l’alerte.",
         ],
-        notes: ["Lever l’alerte ne met pas fin aux appels à l’aide. Terminez-les un par un."],
+        notes: ["Les appels à l’aide restent en cours après la fin de l’alerte. Terminez-les un par un."],
     },
     "end-alert": {
-        title: "Mettre à jour ou lever une alerte",
+        title: "Mettre à jour ou terminer une alerte",
         intro: "Les mises à jour et la fin d’alerte parviennent aussi aux personnes qui ont déjà répondu.",
-        warning: "Quand une alerte expire, aucune fin d’alerte n’est annoncée. Levez-la vous-même.",
+        warning: "Quand une alerte expire, aucune fin d’alerte n’est annoncée. Terminez-la vous-même.",
         steps: [
             "Ouvrez {shell.alerts}, puis l’alerte.",
             "Si la situation évolue, choisissez {alerts.sendUpdate}. C’est possible jusqu’à dix fois.",
@@ -63,7 +63,7 @@ export const topics: DutyTopics = {
             "À la fin, choisissez {incidents.close} et téléchargez le rapport. La clôture est définitive.",
         ],
         notes: [
-            "Lever une alerte ne clôt pas son incident.",
+            "Terminer une alerte ne clôt pas son incident.",
             "Sans connexion, les coches de la liste attendent sur votre appareil. Laissez Alphorn ouvert.",
         ],
     },
@@ -78,20 +78,20 @@ export const topics: DutyTopics = {
             "Choisissez {alerts.save}. Si vous pouvez envoyer des alertes, essayez le modèle sous {alerts.new} avec {alerts.testWithMe}.",
         ],
         notes: [
-            "Chacun peut modifier son service et sa fonction. Pour une alerte confidentielle, choisissez des groupes et désactivez les suppléances.",
+            "Chacun peut modifier son service et sa fonction. Pour une alerte confidentielle, choisissez des groupes et désactivez les suppléants.",
         ],
     },
     roster: {
         title: "Importer un planning",
-        intro: "Importez le fichier de votre logiciel de planification pour que les alertes parviennent aux personnes d’astreinte. Il vous faut le rôle {alerts.planner}.",
+        intro: "Importez le fichier de votre logiciel de planification pour que les alertes parviennent aux personnes de service. Il vous faut le rôle {alerts.planner}.",
         warning:
-            "Un fichier remplace les astreintes importées, de sa première à sa dernière date. Prévoyez un planning par équipe.",
+            "Un fichier remplace les gardes importées, de sa première à sa dernière date. Prévoyez un planning par équipe.",
         steps: [
             "Ouvrez {shell.alerts} › {alerts.onCall}. Si le planning existe déjà, ouvrez-le.",
             "Choisissez {rosters.import}, puis un fichier Excel, CSV ou iCalendar.",
             "Sous {rosters.yourSheet}, vérifiez le contenu de chaque colonne. Saisissez l’horaire de chaque code et précisez les noms ambigus.",
-            "Pour un nouveau planning, saisissez un nom et désignez la réserve, qui est d’astreinte quand personne d’autre ne l’est.",
-            "Vérifiez les astreintes sous {rosters.result} et choisissez {onCall.publish}.",
+            "Pour un nouveau planning, saisissez un nom et désignez la personne de réserve, qui est de service quand personne d’autre ne l’est.",
+            "Vérifiez les gardes sous {rosters.result} et choisissez {onCall.publish}.",
         ],
         notes: [
             "Si quelqu’un est malade, ouvrez le planning et choisissez {onCall.addOverride}. Pour un simple roulement sans fichier, utilisez {onCall.newRota}.",

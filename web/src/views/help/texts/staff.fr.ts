@@ -19,7 +19,7 @@ export const topics: StaffTopics = {
             {
                 computer:
                     "Laissez Alphorn ouvert, montez le volume et cliquez une fois dans la page pour que le navigateur autorise le son.",
-                phone: "Laissez Alphorn ouvert à l’écran, montez le volume et rechargez le téléphone.",
+                phone: "Laissez Alphorn ouvert à l’écran, montez le volume et mettez le téléphone en charge.",
             },
             "Répondez à chaque alerte, même si vous ne pouvez pas venir.",
             "Si Alphorn est lui aussi hors ligne, les plans et les numéros se trouvent sous {shell.alerts} › {link.folder}. En cas d’urgence, téléphonez ou déplacez-vous.",
@@ -58,7 +58,7 @@ export const topics: StaffTopics = {
         ],
     },
     "help-button": {
-        title: "Appeler à l’aide depuis un poste",
+        title: "Appeler à l’aide depuis un ordinateur",
         intro: "À l’accueil ou dans un service, un ordinateur peut disposer d’un bouton d’appel à l’aide. Demandez au service informatique si c’est le cas du vôtre.",
         warning: "Si la fenêtre indique que l’appel a échoué ou n’est pas encore arrivé, téléphonez.",
         steps: [
@@ -88,7 +88,7 @@ export const topics: StaffTopics = {
         intro: "Votre téléphone ou ordinateur personnel conserve les plans, listes de contrôle et numéros. Vous en disposez même si le serveur est en panne.",
         steps: [
             "Ouvrez {shell.alerts} › {link.folder}.",
-            "Vérifiez en haut de quand date votre copie.",
+            "Vérifiez la date de votre copie, en haut de la page.",
             {
                 computer: "Ouvrez un élément. Cliquez sur {folder.print} pour l’avoir sur papier.",
                 phone: "Ouvrez un élément. Touchez un numéro pour l’appeler.",
@@ -102,7 +102,7 @@ export const topics: StaffTopics = {
     },
     nodes: {
         title: "Écrire hors ligne",
-        intro: "Quand Alphorn ne joint pas son serveur, un bandeau le signale. Vous pouvez toujours lire et rechercher les messages de cet appareil.",
+        intro: "Quand Alphorn ne parvient pas à joindre son serveur, un bandeau le signale. Vous pouvez toujours lire et rechercher les messages de cet appareil.",
         warning:
             "Tant que vous êtes hors ligne, personne ne reçoit vos messages ni vos réponses aux alertes. En cas d’urgence, téléphonez.",
         steps: [
@@ -186,7 +186,7 @@ export const topics: StaffTopics = {
         ],
     },
     reachable: {
-        title: "Indiquer vos numéros et votre suppléance",
+        title: "Indiquer vos numéros et votre suppléant",
         intro: "Si votre organisation l’a prévu, les alertes vous parviennent aussi par SMS et par téléphone, sans application.",
         steps: [
             "Ouvrez {shell.alerts} › {alerts.contact}.",
@@ -195,7 +195,7 @@ export const topics: StaffTopics = {
             "Choisissez {alerts.save}, puis {alerts.testSound}.",
         ],
         notes: [
-            "Indiquez votre poste fixe ou DECT dans les paramètres, sous {settings.profile} › {settings.extension}. Il est appelé en premier.",
+            "Indiquez votre téléphone fixe ou DECT dans les paramètres, sous {settings.profile} › {settings.extension}. Il est appelé en premier.",
         ],
     },
     "pair-computer": {
@@ -270,7 +270,7 @@ export const topics: StaffTopics = {
             "Pour ne voir que ce qui vous concerne, sélectionnez {rooms.mentions} au-dessus de la liste des discussions, puis un message.",
         ],
         notes: [
-            "Un message est considéré comme lu dès que lui-même ou un message plus récent s’est affiché à l’écran. Les réponses d’un fil restent non lues tant que vous n’ouvrez pas ce fil.",
+            "Un message est considéré comme lu dès que vous l’avez vu à l’écran, lui ou un message plus récent. Les réponses d’un fil restent non lues tant que vous n’ouvrez pas ce fil.",
             "Un nombre suivi d’un plus, comme 99+, signifie qu’il peut y en avoir davantage. Les mentions n’ont pas été recherchées dans les messages plus anciens de cette discussion.",
             "Au retour des vacances, vous pouvez choisir {messages.readAll} dans le menu {shell.chats}.",
         ],
@@ -302,7 +302,7 @@ export const topics: StaffTopics = {
             "Choisissez {messages.usePhoto}, puis envoyez-la.",
         ],
         notes: [
-            "Alphorn retire la localisation des photos et des vidéos, sauf si vous envoyez les originaux. Il vous avertit s’il n’y parvient pas.",
+            "Alphorn retire la position des photos et des vidéos, sauf si vous envoyez les originaux. Il vous avertit s’il n’y parvient pas.",
         ],
     },
     tables: {
@@ -372,7 +372,7 @@ export const topics: StaffTopics = {
         intro: "Les messages chiffrés sont destinés aux membres de la discussion. Votre organisation peut toutefois archiver ou surveiller un salon, même chiffré.",
         steps: [
             "Ouvrez les détails de la discussion. La rubrique {details.safety} indique si elle est chiffrée. Si elle ne l’est pas, votre organisation peut la lire.",
-            "Regardez si un avis figure au-dessus des messages. Dans un salon archivé, il précise combien de temps ils sont conservés, même modifiés ou supprimés, et combien de responsables doivent se réunir pour les ouvrir.",
+            "Regardez si un avis figure au-dessus des messages. Dans un salon archivé, il précise combien de temps ils sont conservés, même modifiés ou supprimés, et combien de dépositaires doivent se réunir pour les ouvrir.",
             "Si l’avis indique {classes.supervised}, un programme contrôle chaque nouveau message et des personnes habilitées en lisent certains.",
         ],
         notes: [
@@ -384,7 +384,7 @@ export const topics: StaffTopics = {
         title: "Appeler quelqu’un",
         intro: "Un appel sonne pendant 45 secondes sur les appareils de la personne.",
         steps: [
-            "Ouvrez votre discussion avec elle et choisissez l’icône du téléphone, en haut.",
+            "Ouvrez votre discussion avec cette personne et choisissez l’icône du téléphone, en haut.",
             "Autorisez le micro si le navigateur le demande.",
             {
                 computer: "M coupe le micro, V allume ou éteint la caméra et S partage l’écran.",
@@ -404,7 +404,7 @@ export const topics: StaffTopics = {
         steps: [
             "Pendant l’appel, choisissez {calls.more}.",
             "Dans un salon, choisissez {callOthers.ringAll}. C’est possible jusqu’à 50 personnes.",
-            "Dans un appel à deux, choisissez plutôt {callOthers.add}. Elle ne voit pas votre discussion.",
+            "Dans un appel à deux, choisissez plutôt {callOthers.add}. La personne ajoutée ne voit pas votre discussion.",
         ],
         notes: ["Un appel de groupe dure jusqu’à ce que vous le quittiez, même s’il ne reste que vous."],
     },
@@ -437,7 +437,7 @@ export const topics: StaffTopics = {
     },
     "ask-on-call": {
         title: "Écrire à la personne de service",
-        intro: "Votre question s’adresse au service, et non à une personne. Après la relève, c’est la personne suivante qui la reçoit.",
+        intro: "Votre question s’adresse au piquet, et non à une personne en particulier. Après la relève, c’est la personne suivante qui la reçoit.",
         steps: [
             "Ouvrez {shell.alerts} › {alerts.onCall}.",
             "Choisissez {alerts.writeToDuty}. Si ce bouton manque, choisissez le nom de la personne de service.",
@@ -446,31 +446,31 @@ export const topics: StaffTopics = {
         ],
         notes: [
             "Si personne n’a lu votre question après cinq minutes, vous recevez un message. Vous pouvez alors choisir {problems.alert}.",
-            "La réserve et les services suivants peuvent lire la discussion.",
+            "La personne de réserve et celles des gardes suivantes peuvent lire la discussion.",
         ],
     },
     "take-over": {
         title: "Prendre le relais",
-        intro: "S’il reste des points ouverts au début de votre service, vous recevez un message.",
+        intro: "S’il reste des points en suspens au début de votre garde, vous recevez un message.",
         steps: [
             "Ouvrez {shell.alerts} › {alerts.problems}.",
             "Lisez la note, les problèmes et les questions.",
-            "Choisissez {problems.takeOver}. Sinon, la réserve est prévenue après 15 minutes.",
+            "Choisissez {problems.takeOver}. Sinon, la personne de réserve est prévenue après 15 minutes.",
         ],
         notes: [
             "Un problème reste ouvert jusqu’à ce que l’appareil signale un retour à la normale, ou que vous choisissiez {problems.close}.",
         ],
     },
     "swap-shift": {
-        title: "Échanger une astreinte",
-        intro: "L’astreinte reste la vôtre tant que votre collègue n’a pas accepté.",
+        title: "Échanger une garde",
+        intro: "La garde reste la vôtre tant que votre collègue n’a pas accepté.",
         steps: [
             "Ouvrez {shell.alerts} › {alerts.onCall}, puis votre planning.",
             "Choisissez {onCall.askSwap}.",
-            "Indiquez votre astreinte, qui doit la reprendre et, éventuellement, celle que vous prenez en échange.",
+            "Indiquez votre garde, qui doit la reprendre et, éventuellement, celle que vous prenez en échange.",
             "Choisissez {onCall.sendRequest}. Votre collègue répond sur la même page, avec {onCall.accept} ou {onCall.decline}.",
         ],
-        notes: ["Pendant votre astreinte, {onCall.note} permet de laisser un mot à la personne suivante."],
+        notes: ["Pendant votre garde, {onCall.note} permet de laisser un mot à la personne suivante."],
     },
     approvals: {
         title: "Demander une validation",
