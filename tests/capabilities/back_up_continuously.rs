@@ -193,7 +193,7 @@ async fn an_absent_target_is_caught_up_with_and_damage_raises_an_alarm() {
         (&status["alarms"][0], &status["last_success_at_ms"]),
         (&json!("rehearsal_failed"), &Value::Null)
     );
-    let title = "The rehearsal of a restore has failed";
+    let title = "The restore rehearsal has failed";
     until("the administrator is alerted", async || root.sync(None).await.to_string().contains(title)).await;
     assert!(String::from_utf8_lossy(&run(&server, "doctor").await.stdout).contains(title));
 
@@ -256,7 +256,7 @@ async fn a_lost_damaged_or_wrong_key_raises_the_alarm_at_the_next_rehearsal() {
             assert_eq!(status["alarms"], json!(["rehearsal_failed"]), "{key}");
             assert!(status["rehearsals"][0]["problem"].as_str().unwrap().contains("is lost"), "{status}");
         }
-        let title = "The rehearsal of a restore has failed";
+        let title = "The restore rehearsal has failed";
         until("the administrator is alerted", async || root.sync(None).await.to_string().contains(title))
             .await;
         result_of(&server, &format!("backup rehearse --key {path}/rehearsal.key")).await;

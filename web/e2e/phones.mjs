@@ -34,7 +34,7 @@ export async function enterDigits(page, digits) {
 
 /** On the page "Add my phone". */
 export async function addApp(server, page, person) {
-    await press(page, "In the app Element X");
+    await press(page, "In the Element X app");
     const scan = (await photograph(page)).toString("base64");
     const asApp = async (app) => enterDigits(page, (await app.tells("digits")).digits);
     const app = await Companion.start(server, person, { scan, asApp });

@@ -69,7 +69,7 @@ async fn each_obstacle_is_named_before_and_after_an_alert() {
     }
     let obstacles = recipient(&officer, &alert, &browser.user_id).await["obstacles"].clone();
     assert_eq!(on_channel(&obstacles, "chat", "cause"), Some("no_notifications"));
-    wait_for_chat(&officer, "their push gateway fails. People affected: 1\n127.0.0.1:1: connection failed")
+    wait_for_chat(&officer, "their push gateway is down. People affected: 1\n127.0.0.1:1: connection failed")
         .await;
     let doctor = String::from_utf8(server.run_async(&["doctor"]).await.stdout).unwrap();
     assert!(doctor.contains("127.0.0.1:1 has failed since"), "{doctor}");

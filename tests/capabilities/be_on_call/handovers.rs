@@ -8,7 +8,7 @@ use super::problems::{HOUR, answer, problems, ward, zabbix};
 use super::sources::report;
 use super::{ROTA, add_source, rota, run};
 
-const NOT_TAKEN: &str = "Nobody has taken over what is open: ICU";
+const NOT_TAKEN: &str = "Nobody has taken over the open items: ICU";
 
 /// Anna has a problem and leaves a note, and then Ben is on duty.
 async fn after_handover() -> (Server, User, [User; 2]) {

@@ -74,7 +74,7 @@ async fn a_swap_needs_consent_and_appears_in_the_calendar() {
     for path in [&swap, &swap, &second] {
         anna.put(path, json!({ "to": cleo.user_id, "give": give, "take": take })).await.expect_ok();
     }
-    wait_for_chat(&cleo, "Request for a swap: ICU").await;
+    wait_for_chat(&cleo, "Swap request: ICU").await;
     assert_eq!(lines("DTSTART:").await, start(&take));
     for (user, status) in [(&anna, 403), (&officer, 403), (&stranger, 404), (&cleo, 200), (&cleo, 200)] {
         user.post(&format!("{swap}/accept"), json!({})).await.expect_status(status);

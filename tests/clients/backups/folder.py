@@ -140,7 +140,7 @@ def damage(folder):
             assert "problem" in live.rehearse(rehearsal_key), path
         path.write_bytes(original)
     assert live.status()["alarms"] == ["rehearsal_failed"]
-    until("the alert", lambda: live.is_alerted("The rehearsal of a restore has failed"))
+    until("the alert", lambda: live.is_alerted("The restore rehearsal has failed"))
     assert "problem" not in live.rehearse(rehearsal_key) and not live.status()["alarms"]
     passed("a flipped bit, a cut, another object and a loss each fail the rehearsal: in a segment, a snapshot and a file")
     away = target.rename(folder / "away")
@@ -175,7 +175,7 @@ def weeks(folder):
         until("the deletions", lambda: now() - min(times("snapshots/*.age") + times("segments/*/*") + times("parts/[0-9]*")) < 5 * 86_400_000)
         until("the segment", lambda: (status := live.status())["records"] == status["last_record"] and status["last_segment_at_ms"] > history[-1][1])
         assert ("rehearsal_overdue" in live.status()["alarms"]) == (day >= 2)
-    until("the alert", lambda: live.is_alerted("No rehearsal of a restore has succeeded for 48 hours"))
+    until("the alert", lambda: live.is_alerted("No restore rehearsal has succeeded for 48 hours"))
     passed("without rehearsals, the administrator is alerted after 48 hours")
     assert len(list(target.glob("files/*/*"))) == 1
     copy.prefix = live.prefix

@@ -159,7 +159,7 @@ def meeting(clinic: Clinic) -> None:
     anna.step("presses", "People")
     anna.step("clicks", "switch", "Allow telephones")
     dial(anna, "+19005550100")
-    anna.step("reads", "only the numbers that your administrator has allowed")
+    anna.step("reads", "only calls numbers that your administrator has allowed")
     anna.step("looks", "refusal")
 
     anna.step("fills", "Or call a colleague’s phone", "nina")

@@ -52,7 +52,7 @@ impl Promise for Health {
 
             let messages = self.chats.read(hospital, ADMINISTRATOR).await;
             let mut headlines = Vec::from_iter(messages.iter().map(|message| message.headline.as_str()));
-            headlines.retain(|headline| !headline.starts_with("The plan of backups was changed"));
+            headlines.retain(|headline| !headline.starts_with("The backup plan was changed"));
             headlines.retain(|headline| !headline.contains(": leavers"));
             observer.expect_equal(NO_FALSE_ALARMS, "messages to the administrator", headlines, Vec::new());
 

@@ -43,7 +43,7 @@ async function rehearseOutage(studio) {
     await studio.press("Rehearse an outage");
     await studio.page.getByRole("dialog").getByRole("button", { name: "Send" }).click();
     await studio.press("Received");
-    await studio.page.getByText(/Answered the test.*23 of 24/).waitFor();
+    await studio.page.getByText("23 of 24 answered the last test").waitFor();
     await studio.command("outage", "accept", "backup/deletable", "--reason=The demo has only one disk");
 }
 
@@ -63,7 +63,7 @@ export async function ready(studio) {
 export async function outageRehearsal(studio) {
     await ready(studio);
     const result = studio.page.locator(REHEARSAL);
-    await result.getByText("Who is missed").click();
+    await result.getByText("Not reached, and why").click();
     await result.getByText("Tomasz Nowak").waitFor();
     await result.scrollIntoViewIfNeeded();
     return result;

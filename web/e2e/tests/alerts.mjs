@@ -146,7 +146,7 @@ async function sendToSelf(api, desk, sender) {
     await desk.getByRole("region", { name: "Smoke" }).waitFor();
     await open(desk, "Alerts");
     await open(desk, "Smoke");
-    const own = desk.getByRole("group", { name: "Your own answer is missing" });
+    const own = desk.getByRole("group", { name: "You haven’t answered yet" });
     await own.waitFor();
     await lookAtBothWidths(desk, "alerts-own");
     await button(own, "I am safe").click();

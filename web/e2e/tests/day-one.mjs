@@ -135,7 +135,7 @@ async function rehearse(server, page, apps) {
     await press(page, "Send");
     await page.getByRole("button", { name: "Received" }).first().click();
     const rehearsal = page.locator('[data-line="rehearsal/offline"]');
-    await rehearsal.getByText("Who is missed").click();
+    await rehearsal.getByText("Not reached, and why").click();
     await rehearsal.getByText("Zoë Rochat").waitFor();
     await lookAtBoth(page, "day-one-rehearsal");
     await rehearsal.getByRole("button", { name: "Accept gap" }).click();

@@ -54,7 +54,7 @@ async function evacuate(page) {
 
     const call = page.getByRole("alertdialog", { name: "Help needed" });
     await call.getByText("Room 412").waitFor();
-    await press(call, "I take over");
+    await press(call, "I'll handle it");
 
     await page.getByText("Missing: 1 of 12").first().waitFor();
     await page.locator(".al-recipients tr", { hasText: "Tomasz Nowak (simulated)" }).waitFor();
@@ -84,7 +84,7 @@ async function rehearse(page) {
 
     const result = page.locator('[data-line="rehearsal/offline"]');
     await result.getByText("22 of 24").first().waitFor();
-    await result.getByText("Who is missed").click();
+    await result.getByText("Not reached, and why").click();
     await result.getByText("Tomasz Nowak").waitFor();
     assert.equal(await page.getByText("Connection refused").count(), 0);
     await look(page, "demo-ready");

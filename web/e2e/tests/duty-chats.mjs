@@ -152,7 +152,7 @@ async function problem({ server, browser }) {
     await open(desk, "Integrations");
     await press(desk, "End pause");
     await open(desk, "Problems");
-    await press(desk, "I will see to it");
+    await press(desk, "I’ll handle it");
     await desk.getByText("Taken by Mirjam Oberholzer").waitFor();
     await desk.setViewportSize(PHONE);
     await look(desk, "problem-taken");

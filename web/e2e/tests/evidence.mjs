@@ -75,7 +75,7 @@ async function audit(page, key) {
     await line(page, "were trained").getByText("Anna Meier").waitFor();
     await line(page, "reported to authorities").getByText("Declared by").waitFor();
     assert.equal(await page.getByRole("button", { name: "Declare" }).count(), 0);
-    await field(page, "Show articles of").selectOption({ label: "DORA" });
+    await field(page, "Show articles from").selectOption({ label: "DORA" });
     await see(page, "Art. 12");
     const [, signed, signature] = /^(.*)<!-- ed25519:(\S+) -->\n$/s.exec(await download(page, "Download HTML"));
     const publicKey = { key: Buffer.from(key, "base64"), format: "der", type: "spki" };

@@ -124,7 +124,7 @@ async function withoutServer({ server, browser }) {
 
     const returnedAt = Date.now();
     await startServer();
-    await shown(phone, "Your call for help is sent");
+    await shown(phone, "Your call for help has been sent");
     await until("nothing waits", async () => (await phone.locator(".al-undelivered").count()) === 0);
 
     const { recipients } = await alerts("GET", `/${id}/recipients`);

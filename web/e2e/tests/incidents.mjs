@@ -68,7 +68,7 @@ async function openIncident(desk, phone) {
     await submit(desk, "Save");
     await look(desk, "incident-list");
     await enter(desk, "Open incident", "What happened?", "East wing is dark");
-    await answer(phone, "I take over");
+    await answer(phone, "I'll handle it");
     await desk.getByRole("group", { name: "Incident lead" }).getByText("Anna Meier").waitFor();
     await open(phone, /^Alarme(\W*\d.*)?$/);
     await open(phone, "Vorfälle");
@@ -130,7 +130,7 @@ async function warningAsCheckIn(desk, phone) {
     await submit(desk, "Send as alert");
     await answer(phone, "Need help");
     await desk.getByRole("alertdialog").getByText("Anna Meier").waitFor();
-    await answer(desk, "I take over");
+    await answer(desk, "I'll handle it");
     await open(desk.getByRole("group", { name: "Storm tonight" }), "Storm tonight");
     await desk.getByRole("group", { name: "Help needed" }).getByText("Anna Meier").waitFor();
     await look(desk, "check-in");

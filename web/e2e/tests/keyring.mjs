@@ -189,7 +189,7 @@ export const tests = {
         await look(author, "keyring-consent");
         await accessible(author, "the consent");
         await enterCode(author, "1234 5678 9012 3456");
-        await author.getByText("That code doesn’t fit").waitFor();
+        await author.getByText("That code doesn’t match").waitFor();
         await enterCode(author, await ownCode(page));
         await reads(page, HANDOVER);
         await reads(page, "Noted, nothing by mouth");

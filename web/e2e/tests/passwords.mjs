@@ -138,7 +138,7 @@ export const tests = {
         await page.fill('input[name="user"]', anna.name);
         await page.fill('input[name="password"]', anna.password);
         await page.keyboard.press("Enter");
-        await page.getByText("The server asks for your password itself").waitFor();
+        await page.getByText("The server is asking for your actual password").waitFor();
         await look(page, "password-notice");
         await button(page, "Don’t send").click();
         await page.clock.resume();
@@ -198,7 +198,7 @@ export const tests = {
         // That click was for Fritz's keys. A refusal covers only what was written before Gina came, and can be taken back.
         const second = await arrive(world, gina, { first: true });
         await button(page, "Review").click();
-        await page.getByText("has joined lately").waitFor();
+        await page.getByText("joined recently").waitFor();
         await look(page, "newcomer-review");
         await button(page, "Don’t pass them on").click();
         await page.getByText("New in").waitFor({ state: "detached" });

@@ -63,7 +63,7 @@ async function workAsOne({ server: sites, browser }) {
     await open(desk, "Admin");
     await desk.waitForSelector('.readiness-sites th:has-text("Hochmatt")');
     await lookAtBothWidths(desk, "organisation-readiness", ".readiness-sites");
-    await press(desk, "Rehearse a cut");
+    await press(desk, "Rehearse a cut link");
     await desk.getByText("The link to Hochmatt counts as cut too").waitFor();
 }
 

@@ -39,7 +39,7 @@ async function move({ server: { hochmatt, seeburg }, browser }) {
     await a.click('.move button:has-text("Move to another site")');
     await a.fill('input[name="other-account"]', newAnna.id);
     await a.click('.dlg footer button:has-text("Continue")');
-    await a.waitForSelector('.dlg details:has-text("may not hold the room") li:has-text("Tumour board")');
+    await a.waitForSelector('.dlg details:has-text("isn’t allowed to hold") li:has-text("Tumour board")');
     await accessible(a, "the preview of a move");
     await lookAtBothWidths(a, "move-preview");
     await a.click('.dlg footer button:has-text("Start the move")');

@@ -14,7 +14,7 @@ export const topics: DutyTopics = {
         notes: [
             "Without a connection, an alert is not sent later by itself. If it isn’t confirmed, send it again from the same form: nobody is alerted twice.",
             "{alerts.testWithMe} sends a drill to you alone.",
-            "If your organisation has several sites, choose {alerts.everybodyAtAllSites} to reach them all. While a link is cut, your site alerts those people itself: check the board for whom it has missed.",
+            "If your organisation has several sites, choose {alerts.everybodyAtAllSites} to reach them all. While a link is cut, your site alerts those people itself: check the board for anybody it has missed.",
         ],
     },
     board: {
@@ -36,8 +36,8 @@ export const topics: DutyTopics = {
         intro: "A check-in repeats until everybody has answered or the alert ends.",
         steps: [
             "Send a template with a check-in, such as the standard evacuation. In an alert of your own, tick {alerts.checkIn}.",
-            "On the board, look at {alerts.helpNeeded} first. It shows who needs help, and the location that they have sent.",
-            "Calls for help reach the duty officers as separate alerts. Answer that you are taking over: the person then sees your name.",
+            "On the board, look at {alerts.helpNeeded} first. It shows who needs help, and the location they sent.",
+            "Calls for help reach the duty officers as separate alerts. Answer that you’ll handle it: the person then sees your name.",
             "Look for the people under {alerts.missing} before you give the all-clear.",
         ],
         notes: ["Ending the check-in doesn’t end the calls for help. End each of them separately."],
@@ -50,7 +50,7 @@ export const topics: DutyTopics = {
             "Open {shell.alerts}, and choose the alert.",
             "When the situation changes, select {alerts.sendUpdate}. You can do this up to ten times.",
             "When it is over, select {alerts.end}. If the alert was a mistake, select {alerts.withdraw} instead.",
-            "Check the board for people whom the news hasn’t reached, and inform them in another way.",
+            "Check the board for people the news hasn’t reached, and tell them another way.",
         ],
     },
     incident: {
@@ -83,7 +83,7 @@ export const topics: DutyTopics = {
     },
     roster: {
         title: "Import a roster",
-        intro: "Import the file from your planning program into a rota, so that alerts reach the people on duty. You need the role {alerts.planner}.",
+        intro: "Import the file from your rostering software into a rota, so that alerts reach the people on duty. You need the role {alerts.planner}.",
         warning:
             "A file replaces the rota’s imported shifts from its first date to its last. Give each team a rota of its own.",
         steps: [

@@ -8,7 +8,7 @@ const OPEN_SETTINGS: Step = {
 export const topics: StaffTopics = {
     outage: {
         title: "Keep working in an outage",
-        intro: "If Alphorn runs in your building, chats, calls and alerts go on without the Internet.",
+        intro: "If Alphorn runs in your building, chats, calls and alerts keep working without the Internet.",
         warning:
             "Don’t sign out. That removes your messages and the emergency folder from the device, and you may not be able to sign in again.",
         steps: [
@@ -35,7 +35,7 @@ export const topics: StaffTopics = {
         steps: [
             "Read the alert. A practice alert is marked {alerts.drillMark}.",
             "Select an answer, even if you can’t come. Otherwise you are reminded, and your deputy may be alerted. {alerts.silence} is not an answer.",
-            "Watch for updates until the all-clear. An alert that has merely expired doesn’t mean that the danger is over.",
+            "Watch for updates until the all-clear. If an alert simply expires, the danger may not be over.",
         ],
         pictureAlt: "An alert with its answer buttons",
         notes: [
@@ -58,7 +58,7 @@ export const topics: StaffTopics = {
     },
     "help-button": {
         title: "Call for help from a desk",
-        intro: "A computer at a reception or on a ward can have a button that calls for help. Ask IT whether yours has one.",
+        intro: "A computer at a reception desk or on a ward can have a button that calls for help. Ask IT whether yours has one.",
         warning: "If the window says that the call has failed or hasn’t arrived yet, use the phone.",
         steps: [
             "Open the Alphorn desktop program from the computer’s menu. You don’t need to sign in.",
@@ -108,7 +108,7 @@ export const topics: StaffTopics = {
             "Write as usual. A clock marks each message that is waiting.",
             "Keep Alphorn open. It sends the messages in order as soon as the connection is back.",
         ],
-        pictureAlt: "A message that is waiting, and the bar that says since when you’ve been offline",
+        pictureAlt: "A message that is waiting, and the bar that shows when you went offline",
         notes: ["If your organisation runs several servers and one fails, Alphorn switches to another by itself."],
     },
     start: {
@@ -177,7 +177,7 @@ export const topics: StaffTopics = {
             },
         ],
         notes: [
-            "These notifications sound once, and usually need the Internet. On Android, select {notifications.loudCreate} on the same page: a critical alert then rings until you react.",
+            "These notifications sound once, and usually need the Internet. On Android, select {notifications.loudCreate} on the same page: a critical alert then rings until you respond.",
             "On a shared computer, the browser rings only while Alphorn is open.",
         ],
     },
@@ -215,7 +215,7 @@ export const topics: StaffTopics = {
         ],
         notes: [
             "A recovery key is a spare in case you forget your password. Create it in the settings, under {settings.security}, and never send it in a message.",
-            "If a single message can’t be decrypted, Alphorn requests its key and shows whom it is waiting for.",
+            "If a single message can’t be decrypted, Alphorn requests its key and shows who it is waiting for.",
             "If it waits for a colleague to confirm that it’s you, select {security.showOwnCode}, and read the code to them in person or by phone.",
         ],
     },
@@ -225,7 +225,7 @@ export const topics: StaffTopics = {
         steps: [
             OPEN_SETTINGS,
             "Open {settings.security}.",
-            "Find the device under {settings.devices}, and select the last symbol in its row ({shell.signOut}).",
+            "Find the device under {settings.devices}, and select the last icon in its row ({shell.signOut}).",
             "Tell IT. The device keeps its messages until it next connects.",
         ],
         pictureAlt: "Your keys and devices in the settings",
@@ -293,7 +293,7 @@ export const topics: StaffTopics = {
                 computer: "Select the plus by the message field, then {composer.attachFile}.",
                 phone: "Tap the camera in the empty message field, or the plus and then {composer.attachFile}.",
             },
-            "On the attached photo, select the crop symbol ({messages.editPhoto}).",
+            "On the attached photo, select the crop icon ({messages.editPhoto}).",
             "Drag over an area, and select {messages.cover}. Repeat this for each area.",
             "Select {messages.usePhoto}, and send it.",
         ],
@@ -379,7 +379,7 @@ export const topics: StaffTopics = {
         title: "Call somebody",
         intro: "A call rings on the other person’s devices for 45 seconds.",
         steps: [
-            "Open your chat with the person, and select the phone symbol at the top.",
+            "Open your chat with the person, and select the phone icon at the top.",
             "Allow the microphone if the browser asks.",
             {
                 computer: "Press M to mute, V for the camera, and S to share your screen.",
@@ -401,7 +401,7 @@ export const topics: StaffTopics = {
             "In a room, select {callOthers.ringAll}. This works for up to 50 people.",
             "In a call with one person, select {callOthers.add} instead. The newcomer doesn’t see your chat.",
         ],
-        notes: ["A group call goes on until you leave it, even if you are the last one there."],
+        notes: ["A group call continues until you leave it, even if you are the last one there."],
     },
     meetings: {
         title: "Hold a meeting",
@@ -432,7 +432,7 @@ export const topics: StaffTopics = {
     },
     "ask-on-call": {
         title: "Write to whoever is on duty",
-        intro: "Your question goes to the duty, not to one person. After a handover, the next person has it.",
+        intro: "Your question goes to whoever is on duty, not to one person. At a handover, it passes to the next person.",
         steps: [
             "Open {shell.alerts} › {alerts.onCall}.",
             "Select {alerts.writeToDuty}. If the button is missing, choose the name of the person on duty instead.",
@@ -446,7 +446,7 @@ export const topics: StaffTopics = {
     },
     "take-over": {
         title: "Take over a shift",
-        intro: "If something is still open when your duty begins, you get a message.",
+        intro: "If something is still open when your shift begins, you get a message.",
         steps: [
             "Open {shell.alerts} › {alerts.problems}.",
             "Read the note, the problems and the questions.",
@@ -476,7 +476,7 @@ export const topics: StaffTopics = {
             "Once it is approved, select {approvals.export} and keep the file.",
         ],
         notes: [
-            "For payments, use one of your organisation’s policies. Only then do you first have to show {shell.approvals} › {approvals.keys} to a key officer, in person.",
+            "For payments, use one of your organisation’s policies. In that case, first show {shell.approvals} › {approvals.keys} to a key officer, in person.",
         ],
     },
     approve: {
