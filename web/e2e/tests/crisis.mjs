@@ -42,13 +42,13 @@ async function callForHelp(officer, nurse) {
     await call.waitFor();
 
     await nurse.getByLabel("Où êtes-vous").fill("Local 412");
-    await press(nurse, "Envoyer le lieu");
+    await press(nurse, "Envoyer ma position");
     await call.getByText("Local 412").waitFor();
     await look(officer, "crisis-call");
 
-    await press(call, "I take over");
-    const card = nurse.getByRole("region", { name: "Votre demande d’aide" });
-    await card.getByText("Mirjam Oberholzer se charge").waitFor();
+    await press(call, "I'll handle it");
+    const card = nurse.getByRole("region", { name: "Votre appel à l’aide" });
+    await card.getByText("Mirjam Oberholzer prend en charge").waitFor();
     await look(nurse, "crisis-help");
     await press(card, "Fermer");
 

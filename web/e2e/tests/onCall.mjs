@@ -59,7 +59,7 @@ async function swap(desk, phone) {
     await field(desk, "Your shift").selectOption({ index: 1 });
     await submit(desk, "Send request");
     await open(phone, /^Alarme$/);
-    await open(phone, "Bereitschaft");
+    await open(phone, "Pikett");
     await press(phone, "Adresse erstellen");
     assert.match(
         await (await fetch(await field(phone, "Adresse").inputValue())).text(),
