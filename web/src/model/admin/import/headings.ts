@@ -52,8 +52,8 @@ const HEADINGS: Record<ColumnField, string> = {
     role: `jobtitle role funktion fonction funzione rolle ruolo position positiontitle employeetitle businesstitle stellenbezeichnung
         funktionsbezeichnung berufsbezeichnung intituleduposte poste posizione mansione qualifica function job stelle
         tatigkeit emploi beruf profession professione title titel titre titolo`,
-    site: `site standort sede placeofwork worklocation arbeitsort lieudetravail luogodilavoro sededilavoro campus
-        officelocation physicaldeliveryofficename burostandort location branch filiale niederlassung succursale office
+    site: `site standort sede workplace placeofwork worklocation arbeitsort lieudetravail luogodilavoro sededilavoro
+        campus officelocation physicaldeliveryofficename burostandort location branch filiale niederlassung succursale office
         buro bureau ufficio`,
     mobile: "mobile mobilephone mobiltelefon mobil natel handy portable telephonemobile cellulare",
     privateMobile: `privatemobile personalmobile mobileprivate privatesmobiltelefon mobiltelefonprivat mobilprivat handyprivat
