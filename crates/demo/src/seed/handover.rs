@@ -43,7 +43,7 @@ async fn put_on_duty(guide: &Api, username: &str) -> Result<()> {
 
 async fn report_fridge(guide: &Api) -> Result<()> {
     let template = json!({
-        "severity": "information", "title": "{Device}", "answers": ["I will see to it", "I cannot"], "lifetime_seconds": LIFETIME_SECONDS,
+        "severity": "information", "title": "{Device}", "answers": ["I'll handle it", "I can't"], "lifetime_seconds": LIFETIME_SECONDS,
         "steps": [{ "audience": [{ "kind": "on_call", "id": "fridges" }], "wait_seconds": WAIT_SECONDS }],
     });
     guide.put(format!("{ALERTS}/templates/fridge"), &template).await?;
