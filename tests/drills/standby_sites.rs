@@ -10,9 +10,6 @@ use serde_json::{Value, json};
 
 use crate::nats::client::NatsClient;
 
-/// More records than the first site has kept to itself, so that its store does not look as if it were ahead of the log.
-const MESSAGES_AFTER_THE_PROMOTION: usize = 30;
-
 /// An active site and its standby site, each with one machine.
 struct Sites {
     first: Nodes,
@@ -55,10 +52,7 @@ async fn a_returning_node_replaces_its_database_although_its_log_server_starts_l
     first.kill_machine(0);
     run(&second, "cluster promote --other-site-is-gone").await.unwrap();
     second.wait_ready(0).await;
-    let mut latest = String::new();
-    for _ in 0..MESSAGES_AFTER_THE_PROMOTION {
-        latest = anna.with_client(second.client(0)).send_text(&room, "after the promotion").await;
-    }
+    let latest = anna.with_client(second.client(0)).send_text(&room, "after the promotion").await;
 
     first.nats.restart(0).await;
     link.unblock();

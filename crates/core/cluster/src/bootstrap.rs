@@ -5,7 +5,7 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use alphorn_log::jetstream::{Cluster, ClusterError, ClusterHandle, DIVERGED, Description, Settings, State};
+use alphorn_log::jetstream::{Cluster, ClusterHandle, DIVERGED, Description, Settings, State};
 use alphorn_model::{Clock, Seq};
 use alphorn_store::{
     StoreError,
@@ -25,10 +25,9 @@ pub(crate) const QUARANTINED_MAX: usize = 3;
 const INCOMING_SUFFIX: &str = ".incoming";
 /// How long to wait for a description of the cluster's log. Without it, the node continues with the store that it has.
 const LOG_STATE_TIMEOUT: Duration = Duration::from_secs(5);
-/// How long a node waits for a mirror that receives no records.
+/// How long a node waits for a mirror that receives no records, and how often it asks.
 const MIRROR_TIMEOUT: Duration = Duration::from_secs(30 * 60);
-/// How often a node asks its log server while it waits.
-const POLL_INTERVAL: Duration = Duration::from_millis(200);
+const MIRROR_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Why a node has no store with which it can start.
 #[derive(Debug, thiserror::Error)]
@@ -120,13 +119,8 @@ impl StoreBootstrap<'_> {
         let Some(mut applied) = self.check()? else { return Ok(()) };
         let described = tokio::time::timeout(LOG_STATE_TIMEOUT, async {
             let cluster = Cluster::connect(self.settings.clone()).await?;
-            // A log server that has started together with its node accepts connections before it has opened its streams.
-            loop {
-                match cluster.describe().await {
-                    Ok(log) => break Ok::<_, ClusterError>((cluster, log)),
-                    Err(_) => tokio::time::sleep(POLL_INTERVAL).await,
-                }
-            }
+            let log = cluster.describe().await?;
+            Ok::<_, alphorn_log::jetstream::ClusterError>((cluster, log))
         });
         // Opening the log reports what is wrong with it.
         let Ok(Ok((cluster, Some(log)))) = described.await else { return Ok(()) };
@@ -283,7 +277,7 @@ async fn wait_for_mirror<F: Future<Output = Option<Seq>>>(
             _ if Instant::now() >= deadline => return Err(SnapshotError::Timeout),
             _ => {}
         }
-        tokio::time::sleep(POLL_INTERVAL).await;
+        tokio::time::sleep(MIRROR_INTERVAL).await;
     }
 }
 
@@ -378,10 +372,10 @@ mod tests {
     #[tokio::test]
     async fn a_node_waits_as_long_as_its_mirror_makes_progress() {
         let mut records = 1..;
-        let slow = wait_for_mirror(4, POLL_INTERVAL, || std::future::ready(records.next())).await;
+        let slow = wait_for_mirror(4, MIRROR_INTERVAL, || std::future::ready(records.next())).await;
         assert!(slow.is_ok());
         for last in [Some(3), None] {
-            let stalled = wait_for_mirror(4, POLL_INTERVAL, || std::future::ready(last)).await;
+            let stalled = wait_for_mirror(4, MIRROR_INTERVAL, || std::future::ready(last)).await;
             assert!(matches!(stalled, Err(SnapshotError::Timeout)));
         }
     }

@@ -75,6 +75,15 @@ pub(super) async fn prepare(shared: &SharedState) -> Result<(), StreamError> {
     let info = info.ok_or_else(|| ClusterError::NoLog(shared.settings.cluster.clone()))?;
     let applied = *shared.applied.borrow();
     shared.health.set_standby(standby(&info));
+    let invalid = |reason| ClusterError::Stream { stream: shared.names.stream(), reason };
+
+    // The start makes the same check, but only if the log server responds at once. A mirror knows its epochs before it has
+    // their records, so this does not wait for them.
+    if standby(&info).is_some() && overlapping_epoch(shared, &info, applied).is_some() {
+        check_identity(shared, &info).map_err(invalid)?;
+        return Err(StreamError::Diverged);
+    }
+
     let last = info.state.last_sequence;
     if shared.health.log_behind_store_for(last < applied).is_some_and(|time| time < LOG_BEHIND_TIMEOUT) {
         return Err(StreamError::Unreachable(format!(
@@ -82,12 +91,7 @@ pub(super) async fn prepare(shared: &SharedState) -> Result<(), StreamError> {
         )));
     }
 
-    let invalid = |reason| ClusterError::Stream { stream: shared.names.stream(), reason };
     check_identity(shared, &info).map_err(invalid)?;
-    // The start makes the same check, but only if the log server responds in time.
-    if standby(&info).is_some() && overlapping_epoch(shared, &info, applied).is_some() {
-        return Err(StreamError::Diverged);
-    }
     Ok(check_range(shared, &info, applied).map_err(invalid)?)
 }
 
