@@ -35,6 +35,15 @@ async fn run(site: &Nodes, command: &str) -> Result<(), String> {
     output.status.success().then_some(()).ok_or_else(|| String::from_utf8_lossy(&output.stderr).into_owned())
 }
 
+async fn wait_for_doctor(site: &Nodes, grade: &str, text: &str) {
+    wait::eventually(text, async || {
+        let report = String::from_utf8(site.node(0).run_async(&["doctor"]).await.stdout).unwrap();
+        let is_found = report.lines().any(|line| line.starts_with(grade) && line.contains(text));
+        is_found.then_some(()).ok_or(report)
+    })
+    .await;
+}
+
 fn event_path(room: &str, event: &str) -> String {
     room_path(room, &format!("event/{}", segment(event)))
 }
@@ -52,6 +61,7 @@ async fn a_returning_node_replaces_its_database_although_its_log_server_starts_l
     first.kill_machine(0);
     run(&second, "cluster promote --other-site-is-gone").await.unwrap();
     second.wait_ready(0).await;
+    wait_for_doctor(&second, "warning", "first, which does not mirror the log yet").await;
     let latest = anna.with_client(second.client(0)).send_text(&room, "after the promotion").await;
 
     first.nats.restart(0).await;
@@ -71,6 +81,7 @@ async fn a_returning_node_replaces_its_database_although_its_log_server_starts_l
     let files = std::fs::read_dir(first.node(0).data_dir()).unwrap();
     let names: Vec<_> = files.map(|file| file.unwrap().file_name().into_string().unwrap()).collect();
     assert!(names.iter().any(|name| name.starts_with("alphorn.db.aside-")), "{names:?}");
+    wait_for_doctor(&second, "good", "first, 0 records behind").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

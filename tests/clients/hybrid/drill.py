@@ -165,6 +165,7 @@ class Drill:
         assert "Nothing is lost" in group.hospital.run("cluster promote")
         self.hospital.move_to(group.hospital)
         until("the hospital is active again", lambda: Device(group.hospital).responds("/ready"))
+        until("the doctor misses the spare", lambda: "rented, which does not mirror the log yet" in group.hospital.doctor())
         self.alert(self.clinic, self.hospital, True)
         self.settle()
 

@@ -37,8 +37,10 @@ pub async fn check(config: &Config, own: &str) -> Vec<Finding> {
 
     if status["is_replaced"] == true {
         let found = "other sites know a newer server of this name, which has continued its log; what is written here stays here";
-        let remedy = "stop one of the two servers; to go on with this one, see \"If the newer server is lost too\" in docs/operate/switch-sites.md";
-        findings.push(Finding::problem(CHECK, found, remedy).about("replaced"));
+        let remedy = "keep people away from this server, and turn it into the standby site of the newer one; go on with it \
+                      only if the newer one is lost for good";
+        let runbook = "operate/switch-sites.md#when-the-first-site-returns";
+        findings.push(Finding::problem(CHECK, found, remedy).about("replaced").with_runbook(runbook));
     }
     findings
 }

@@ -84,7 +84,7 @@ fn instructions(added: &Value) -> String {
         ""
     };
     format!(
-        "This site now connects to {}. Unless that edge runs with these routes already, run this there:\n  alphorn edge start {}\n\
+        "This site now tries to connect to {}, and keeps its other edges. Unless that edge runs with these routes already, run this there:\n  alphorn edge start {}\n\
          {others}Then let {} lead to the edge in the public DNS. `alphorn doctor` shows whether the tunnel is open.\n",
         text(added, "address"),
         routes.join(" "),

@@ -83,8 +83,8 @@ pub(crate) async fn post_when_dialled<T: DeserializeOwned>(
     };
     tokio::time::timeout(WAIT_TIMEOUT, attempts).await.with_context(|| {
         format!(
-            "the other site has not connected: check that the token is new and was created with this machine's address after `--at`, \
-             and that the firewalls let that site reach port {MACHINE_PORT} here"
+            "the other site has not connected: check that {machine} is its address, that the token is new and was created with this \
+             machine's address after `--at`, and that the firewalls let that site reach port {MACHINE_PORT} here"
         )
     })?
 }

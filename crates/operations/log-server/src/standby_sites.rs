@@ -44,11 +44,12 @@ pub struct StandbySite {
 impl StandbySite {
     /// Says how far the site is behind.
     pub(crate) fn describe(&self) -> String {
-        let contact = match self.heard_s_ago {
-            Some(seconds) => format!("last contact {seconds} s ago"),
-            None => "no contact yet".to_owned(),
-        };
-        format!("{}, {} records behind; {contact}", self.site, self.lag)
+        match self.heard_s_ago {
+            Some(seconds) => {
+                format!("{}, {} records behind; last contact {seconds} s ago", self.site, self.lag)
+            }
+            None => format!("{}, which does not mirror the log yet", self.site),
+        }
     }
 
     /// Returns the finding of `alphorn doctor`.
@@ -62,6 +63,9 @@ impl StandbySite {
         }
         let mut remedy =
             "check the link between the sites, and run `alphorn cluster status` at both".to_owned();
+        if !self.here && self.heard_s_ago.is_none() {
+            remedy += "; after a promotion, turn it into the standby site (docs/operate/switch-sites.md)";
+        }
         if !self.here {
             remedy += &format!(
                 "; if the site is gone for good, run `alphorn cluster remove-standby {}`",
@@ -75,7 +79,8 @@ impl StandbySite {
 /// What the active site stores about a standby site, so that a restart does not hide its absence.
 #[derive(Serialize, Deserialize)]
 struct LastContact {
-    at: TimestampMs,
+    /// `None` for a site that was active before a promotion, until it mirrors the log.
+    at: Option<TimestampMs>,
     lag: u64,
 }
 
@@ -118,7 +123,7 @@ pub fn remember(node: &Node) {
 
             for node in nodes.iter().filter(|node| can_write && is_mirroring(node)).filter(is_due) {
                 let lag = node.standby.as_ref().map_or(0, |standby| standby.lag);
-                let contact = LastContact { at: now.saturating_sub(node.heard_ms_ago), lag };
+                let contact = LastContact { at: Some(now.saturating_sub(node.heard_ms_ago)), lag };
                 let cluster = members.cluster();
                 change(&cluster.shared_values(), |sites| sites.extend([(node.site.clone(), contact)]))
                     .await?;
@@ -128,6 +133,12 @@ pub fn remember(node: &Node) {
         };
         Worker::new("standby sites").run(round).await;
     });
+}
+
+/// Expects the site that was active before a promotion back as a standby site, so that its absence is reported.
+pub(crate) async fn expect_back(values: &SharedValues<'_>, site: &str) -> anyhow::Result<()> {
+    let absent = (site.to_owned(), LastContact { at: None, lag: 0 });
+    tokio::time::timeout(READ_TIMEOUT, change(values, |sites| sites.extend([absent]))).await?
 }
 
 /// Forgets a standby site. Returns false if it was not known.
@@ -155,10 +166,13 @@ async fn all_nodes(members: &Members) -> Vec<NodeStatus> {
     let Some(Ok((sites, _))) = stored else { return nodes };
 
     nodes.retain(|node| node.standby.is_none() || is_heard(node) || sites.contains_key(&node.site));
+    // The nodes of a site that was replaced still announce themselves, but it is no spare.
+    nodes.retain(|node| node.standby.is_some() || node.here || !sites.contains_key(&node.site));
+
     for (site, LastContact { at, lag }) in sites {
         if nodes.iter().all(|node| node.site != site) {
-            let standby = Some(StandbyStatus { lag, heard_s_ago: Some(0) });
-            let heard_ms_ago = SystemClock.now_ms().saturating_sub(at);
+            let standby = Some(StandbyStatus { lag, heard_s_ago: at.map(|_| 0) });
+            let heard_ms_ago = SystemClock.now_ms().saturating_sub(at.unwrap_or_default());
             nodes.push(NodeStatus { site, standby, heard_ms_ago, ..NodeStatus::default() });
         }
     }

@@ -402,7 +402,11 @@ impl Cluster {
         let (Some(previous), Some(first)) = (previous, first) else {
             return Err(cluster_error("this site was not promoted, so no records can be missing"));
         };
-        let from_previous_site = |reason: String| cluster_error(format!("the previous site's log: {reason}"));
+        let from_previous_site = |reason: String| {
+            cluster_error(format!(
+                "could not reach the previous site's log: try again when that site runs and is connected ({reason})"
+            ))
+        };
         let epoch_count = epochs(&metadata).len();
         let sealed = retry(RETRY_TIMEOUT, || seal_previous_log(self.client(), &previous, epoch_count)).await;
         sealed.map_err(from_previous_site)?;

@@ -41,6 +41,15 @@ impl Names {
         Some(Self { cluster: self.cluster.clone(), site_name: stream.strip_prefix("ALPHORN_")?.to_owned() })
     }
 
+    /// The name of the site, which is empty for the first one.
+    #[must_use]
+    pub fn site(&self) -> &str {
+        self.site_name
+            .strip_prefix(&self.cluster)
+            .and_then(|rest| rest.strip_prefix("--"))
+            .unwrap_or_default()
+    }
+
     /// A wildcard for all subjects of the log.
     #[must_use]
     pub fn log(&self) -> String {

@@ -71,7 +71,7 @@ impl FromStr for Token {
                 Self { fingerprint: words.next()?, secret: words.next()?, addresses: words.collect() };
             is_fingerprint(&token.fingerprint).then_some(token)
         };
-        parse().ok_or("expected all of the token that `alphorn site invite` has printed")
+        parse().ok_or("the token is incomplete or mistyped: copy all that `alphorn site invite` has printed")
     }
 }
 

@@ -57,12 +57,18 @@ pub(super) async fn standby(
     };
     anyhow::ensure!(
         of != config.cluster.site,
-        "`cluster.site` is {of:?}, too: a standby site needs another name than the site that it mirrors"
+        "this site is called {}, and cannot mirror itself: name the active site with `--of`, or give this one another name in \
+         `cluster.site`",
+        site::domain(&of)
     );
     let cluster = connect(config).await?;
     // The command can be repeated after an interruption, and then continues.
     if !discard_ended && let Some(log) = cluster.describe().await?.filter(|log| log.standby.is_none()) {
-        anyhow::bail!("this site already has a log of {}: see `alphorn cluster status`", log.server_name);
+        anyhow::bail!(
+            "this site already has a log of {}: if another site was promoted, save what was lost and add `--discard-ended-log` \
+             (docs/operate/switch-sites.md)",
+            log.server_name
+        );
     }
     let log = cluster.create_standby(&of, &domain, replicas, discard_ended).await?;
     let result = json!({ "server_name": log.server_name, "site": config.cluster.site, "copies": of, "domain": domain });
@@ -94,12 +100,28 @@ pub(super) async fn remove_standby(config: &Config, output: Output, name: &str) 
 pub(super) async fn promote(config: &Config, output: Output, other_is_gone: bool) -> anyhow::Result<()> {
     let cluster = connect(config).await?;
     let applied = maintenance::last_record_at(&config.data_dir.join(DATABASE)).unwrap_or(0);
+    let mirrored = cluster.describe().await.ok().flatten().and_then(|log| log.source);
     let promotion = cluster.promote(other_is_gone, applied, SystemClock.now_ms()).await?;
+
+    if let Some(previous) = mirrored.and_then(|stream| cluster.names().of_stream(&stream))
+        && let Err(error) = standby_sites::expect_back(&cluster.shared_values(), previous.site()).await
+    {
+        tracing::warn!(%error, "could not remember the other site: no check will report its absence");
+    }
+
     let result = json!({
         "epoch": promotion.epoch, "last": promotion.last, "planned": promotion.planned,
         "known_missing": promotion.known_missing, "other_site_silent_s": promotion.last_contact.map(|elapsed| elapsed.as_secs()),
     });
-    output.print(&result, |_| promotion_text(&promotion))
+    output.print(&result, |_| promotion_text(&promotion) + &next_step(config))
+}
+
+fn next_step(config: &Config) -> String {
+    format!(
+        "The other site is no standby site until you make it one (docs/operate/switch-sites.md). Run this there, and restart \
+         its server:\n  alphorn cluster standby --of {} --discard-ended-log\n",
+        site::domain(&config.cluster.site)
+    )
 }
 
 fn promotion_text(promotion: &Promotion) -> String {

@@ -107,7 +107,8 @@ impl Cluster {
         let info = retry(RETRY_TIMEOUT, || log.info(self.client())).await;
         let info = info.map_err(|reason| {
             cluster_error(format!(
-                "could not reach the other site's log {} in the JetStream domain {:?}: {reason}",
+                "could not reach the other site's log {} in the JetStream domain {:?}: check that site's name, and that it \
+                 runs and is connected ({reason})",
                 log.stream, log.domain
             ))
         })?;
