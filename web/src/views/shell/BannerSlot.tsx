@@ -4,7 +4,8 @@ import { Suspense, useMemo, type ReactNode } from "react";
 import type { Notice } from "../../continuity/notice.ts";
 import { phoneUrl } from "../../model/organisation.ts";
 import { clockTime } from "../../model/time.ts";
-import { HasDeparture } from "../../client/session/departure.ts";
+import { DEPARTURE } from "../../model/moves.ts";
+import { HasAccountData, TOUR } from "../../client/session/hasAccountData.ts";
 import { Button } from "../../design/Button.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { language } from "../../i18n/i18n.ts";
@@ -29,9 +30,12 @@ const OfflineBars = lazy(() =>
     language.loadNamespace("alerts").then(() => import("../alerts/offline/OfflineBars.tsx")),
 );
 
+const TourBar = lazy(() => import("../tour/load.ts").then((file) => file.loadBar()));
+
 export function BannerSlot() {
     const { sdk } = useClient();
-    const isMoving = useStore(useMemo(() => new HasDeparture(sdk), [sdk]));
+    const isMoving = useStore(useMemo(() => new HasAccountData(sdk, DEPARTURE, "sealed"), [sdk]));
+    const hasTour = useStore(useMemo(() => new HasAccountData(sdk, TOUR, "room"), [sdk]));
     const other = useStore(banner);
     const { notice, hold } = useNotice();
     const words = useNoticeBanner(notice);
@@ -73,6 +77,9 @@ export function BannerSlot() {
                     </div>
                 )}
             </div>
+            <ErrorBoundary of="layer">
+                <Suspense fallback={null}>{hasTour && <TourBar />}</Suspense>
+            </ErrorBoundary>
         </div>
     );
 }
