@@ -1,10 +1,17 @@
 /** The tour that this account follows. Only its own account data can name the room, so nobody else can start one. */
 import { ClientEvent, RoomStateEvent, type MatrixClient } from "matrix-js-sdk";
+import { logged } from "../../model/failureLog.ts";
 import { Store } from "../../model/store.ts";
-import { apiPath, request, writeAccountData } from "../request.ts";
+import { apiPath, readAccountData, request, writeAccountData } from "../request.ts";
 import { TOUR } from "./hasAccountData.ts";
 
 const PRESSED = "io.alphorn.tour.pressed";
+
+/** It does not wait for the first sync. After a failure, the answer is no. */
+export async function followsTour(client: MatrixClient): Promise<boolean> {
+    const tour = await readAccountData<{ room: string }>(client, TOUR).catch(logged("tour", null));
+    return tour?.room !== undefined;
+}
 
 /** The content of the state event with the current step. It is not validated. */
 export class Tour extends Store<unknown> {

@@ -3,7 +3,7 @@ import { KeyRound, Lock, ShieldQuestionMark } from "lucide-react";
 import { Suspense, useEffect, useState } from "react";
 import type { SecurityView } from "../../client/encryption/security.ts";
 import { unlockWithPasswordFromNowOn } from "../../client/keyring/passwords.ts";
-import { TOUR } from "../../client/session/hasAccountData.ts";
+import { followsTour } from "../../client/session/tour.ts";
 import { signInUnlocks, type LockView } from "../../model/keyStatus.ts";
 import { Button } from "../../design/Button.tsx";
 import { useStore } from "../../design/useStore.ts";
@@ -119,23 +119,22 @@ function usePasswordQuestion(view: SecurityView, locks: LockView, busy: boolean)
 /** After the first sign-in on a device: new users see the setup guide, and others unlock the device if it is locked. */
 function useFirstRun(view: SecurityView, locks: LockView): void {
     const { state, isNewIdentity, lacksIdentity, canDecryptBackup } = view;
-    const { session, sdk, synced } = useClient();
+    const { session, sdk } = useClient();
     const { shared, isEntry } = session;
-    // A tour takes the place of the guide, and the first sync tells whether there is one.
-    const awaitsSync = !useStore(synced) && isNewIdentity;
     const waits = hasPasswordQuestion(view, locks);
     const until = useStore(postponedUntil);
     useEffect(() => {
         if (firstRunDone.getSnapshot() || state === "unknown" || !locks.known || Date.now() < until) return;
         // The guide follows the question about the password. A shared computer has none.
-        if ((waits && !shared) || awaitsSync) return;
+        if (waits && !shared) return;
         firstRunDone.set(true);
         if (waits) return;
         if (lacksIdentity) securityDialog.set("key");
         else if (state === "unverified") securityDialog.set("this-device");
-        else if (isNewIdentity && !shared && !isEntry && !sdk.getAccountData(TOUR as never))
-            securityDialog.set("guide");
-    }, [state, isNewIdentity, lacksIdentity, locks, until, shared, isEntry, waits, awaitsSync, sdk]);
+        else if (isNewIdentity && !shared && !isEntry)
+            // A tour takes the place of the guide.
+            void followsTour(sdk).then((follows) => follows || securityDialog.set("guide"));
+    }, [state, isNewIdentity, lacksIdentity, locks, until, shared, isEntry, waits, sdk]);
     // Another device has unlocked this one.
     useEffect(() => {
         if (state !== "unverified" && canDecryptBackup && securityDialog.getSnapshot() === "this-device")
