@@ -9,7 +9,10 @@ export function blanksOf({ title, text }: Pick<Plan, "title" | "text">): string[
     return [...new Set([title, text].flatMap((part) => [...part.matchAll(BLANK)].map((match) => match[1]!)))];
 }
 
-/** The title of a template in a list: "Evacuate …" for "Evacuate {place}". */
+/** Plain text and the names of blanks, in turn. */
+export const splitAtBlanks = (text: string): string[] => text.split(BLANK);
+
+/** The title of a template where a blank cannot be marked: "Evacuate …" for "Evacuate {place}". */
 export function listedTitle({ title }: Pick<Plan, "title">): string {
     const short = title.replace(BLANK, "…");
 

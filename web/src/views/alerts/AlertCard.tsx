@@ -26,7 +26,7 @@ export function SeverityIcon({ of }: { of: Kind }) {
     );
 }
 
-export function AlertTitle({ of }: { of: Pick<Summary, "title" | "drill"> }) {
+export function AlertTitle({ of }: { of: { title: ReactNode; drill: boolean } }) {
     const t = useTranslation();
     return (
         <>
@@ -63,7 +63,7 @@ export function UpdateList({ updates }: Pick<Summary, "updates">) {
     );
 }
 
-type Content = Kind & Pick<Summary, "title" | "text"> & Partial<Pick<Summary, "updates" | "silent" | "language">>;
+type Content = Kind & Record<"title" | "text", ReactNode> & Partial<Pick<Summary, "updates" | "silent" | "language">>;
 
 export function AlertHead({ of, children }: { of: Content; children?: ReactNode }) {
     const t = useTranslation();

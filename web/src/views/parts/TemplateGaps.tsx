@@ -1,10 +1,9 @@
 /** The templates that leave people out, and what to do about it. */
-import { listedTitle } from "../../client/alerts/plans.ts";
 import type { Schemas } from "../../client/alerts/api.ts";
-import { Name } from "../../design/Name.tsx";
 import { Link } from "../Link.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { CHANNEL_LABELS } from "./alertLabels.ts";
+import { Blanks } from "./Blanks.tsx";
 
 type Run = Schemas["TemplateRun"];
 
@@ -27,7 +26,9 @@ export function TemplateGaps({ runs }: { runs?: Run[] }) {
     return runs?.filter(hasGap).map((run) => (
         <p key={run.id} className="sm">
             <Link to={{ page: "alerts", section: "templates", item: run.id }}>
-                <Name of={listedTitle(run)} className="b" />
+                <bdi className="b">
+                    <Blanks of={run.title} />
+                </bdi>
             </Link>
             <br />
             {advice(run)}

@@ -158,6 +158,7 @@ function ComposeForm({ template, isCopied, rota, highest }: FormProps) {
             </form>
             <SendPanel
                 plan={plan}
+                blanks={blanks}
                 leftOut={lostLanguages(source, plan)}
                 request={{ template: isCopied ? undefined : template?.id, ...content }}
                 validate={() => form.current?.reportValidity() ?? false}

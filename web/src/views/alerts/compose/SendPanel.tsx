@@ -8,9 +8,9 @@ import { toasts } from "../../../design/Toasts.tsx";
 import { ErrorText } from "../../ErrorLine.tsx";
 import { router } from "../../router.ts";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
-import { AlertHead } from "../AlertCard.tsx";
 import { SitesLeftOut } from "../SiteGaps.tsx";
 import { HoldButton } from "./HoldButton.tsx";
+import { PlanHead } from "./PlanHead.tsx";
 import { Reach } from "./Reach.tsx";
 import { FormDialog } from "../../parts/controls.tsx";
 import { useAlertAction } from "../../data/useAlerts.ts";
@@ -35,6 +35,8 @@ function useSender(): (api: AlertsApi, request: Request) => Promise<string> {
 
 interface Props {
     plan: Plan;
+    /** The names of the template's blanks. */
+    blanks: string[];
     /** The languages whose translation is not sent. */
     leftOut: string[];
     request: Request;
@@ -64,7 +66,7 @@ function Consequences({ plan, leftOut }: Pick<Props, "plan" | "leftOut">) {
     );
 }
 
-export function SendPanel({ plan, leftOut, request, validate }: Props) {
+export function SendPanel({ plan, blanks, leftOut, request, validate }: Props) {
     const t = useTranslation();
     const action = useAlertAction();
     const isOutage = useIsOutage();
@@ -84,7 +86,7 @@ export function SendPanel({ plan, leftOut, request, validate }: Props) {
     const hasCutSite = preview.value?.sites.some(({ problem }) => problem === "unreachable");
     const disabled = action.busy || (count === 0 && !hasCutSite);
     const label = t(drill ? "alerts.sendDrill" : "alerts.send", { count });
-    const head = <AlertHead of={{ ...plan, title: plan.title || "…", drill }} />;
+    const head = <PlanHead plan={plan} blanks={blanks} drill={drill} />;
     const lockdown = preview.value?.during_lockdown && !plan.silent && (
         <p className="al-note critical" role="alert">
             {t("alerts.duringLockdown")}

@@ -1,14 +1,14 @@
 /** A template as a large button. */
 import { Plus } from "lucide-react";
-import { listedTitle } from "../../../client/alerts/plans.ts";
 import type { Plan } from "../../../client/alerts/api.ts";
 import { Link } from "../../Link.tsx";
+import { Blanks } from "../../parts/Blanks.tsx";
 import { useTranslation } from "../../useTranslation.ts";
 import { SeverityIcon } from "../AlertCard.tsx";
 
-/** Stands for an empty form in addresses. No template can have this id. */
 /** Followed by the id of a rota: an alert without a template, to those on duty. */
 export const ON_DUTY_PREFIX = "on-duty.";
+/** Stands for an empty form in addresses. No template can have this id. */
 export const BLANK_ID = "_blank";
 
 export function TemplateTile({
@@ -33,7 +33,7 @@ export function TemplateTile({
                 </span>
             )}
             <b className="grow" dir="auto">
-                {plan ? listedTitle(plan) : t("alerts.fromScratch")}
+                {plan ? <Blanks of={plan.title} /> : t("alerts.fromScratch")}
             </b>
             {digit && <kbd>{digit}</kbd>}
         </Link>

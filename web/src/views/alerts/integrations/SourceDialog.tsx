@@ -7,6 +7,7 @@ import { SYSTEMS, systemName, type IssuedToken } from "./SourceSetup.tsx";
 import { useClient } from "../../ClientContext.ts";
 import { AudienceField } from "../compose/AudienceField.tsx";
 import { useEmptyPlan } from "../compose/PlanFields.tsx";
+import { Blanks } from "../../parts/Blanks.tsx";
 import { useTranslation } from "../../useTranslation.ts";
 import { Checkbox, DurationSelect, FormDialog, Select } from "../../parts/controls.tsx";
 import { useInbox } from "../../data/useAlerts.ts";
@@ -150,7 +151,9 @@ function TemplateField({
             />
             <p className="hint">{t("onCall.templateHint")}</p>
             {plan?.text && (
-                <p className={`al-note ${plan.severity === "critical" ? "critical" : "info"}`}>{plan.text}</p>
+                <p className={`al-note ${plan.severity === "critical" ? "critical" : "info"}`}>
+                    <Blanks of={plan.text} />
+                </p>
             )}
             {shown && <AudienceField audience={shown} choices={choices} onChange={id ? undefined : onAudience} />}
         </>

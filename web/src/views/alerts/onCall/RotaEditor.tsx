@@ -10,6 +10,7 @@ import { useClient } from "../../ClientContext.ts";
 import { ErrorText } from "../../ErrorLine.tsx";
 import { router } from "../../router.ts";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
+import { ScriptId } from "../ScriptId.tsx";
 import { Page } from "../../parts/Page.tsx";
 import { BLANK_ID } from "../compose/TemplateTile.tsx";
 import { Checkbox, ConfirmButton, PersonButton, PersonName, Select } from "../../parts/controls.tsx";
@@ -77,7 +78,7 @@ export function RotaEditor({
     return (
         <Page
             title={initial?.name ?? t("onCall.newRota")}
-            subtitle={id && <p className="sm muted mono">{id}</p>}
+            subtitle={id && <ScriptId id={id} />}
             actions={
                 id && (
                     <ConfirmButton label={t("onCall.delete")} submit={(api) => api.deleteRota(id).then(() => show())}>

@@ -6,10 +6,12 @@ import { Button } from "../../../design/Button.tsx";
 import { Name } from "../../../design/Name.tsx";
 import { Switch } from "../../../design/Switch.tsx";
 import { useStore } from "../../../design/useStore.ts";
+import { localpart } from "../../../model/names.ts";
 import { useClient } from "../../ClientContext.ts";
 import { ErrorLine, ErrorText } from "../../ErrorLine.tsx";
 import { Trans } from "../../Trans.tsx";
 import { useTranslation } from "../../useTranslation.ts";
+import { TemplateName } from "../TemplateName.tsx";
 import { Page } from "../../parts/Page.tsx";
 import { Select, Checkbox, FormDialog, PersonButton, PersonName } from "../../parts/controls.tsx";
 import { SEVERITY_LABELS } from "../../parts/alertLabels.ts";
@@ -61,7 +63,7 @@ export function RolesPage() {
                         <div className="row">
                             <div className="grow">
                                 <Name of={holder.person.name} className="b" />{" "}
-                                <span className="sm muted">{holder.person.user_id}</span>
+                                <span className="sm muted">{localpart(holder.person.user_id)}</span>
                                 <RoleTags roles={holder.roles} />
                             </div>
                             {canAssign && (
@@ -83,11 +85,7 @@ function RoleTags({ roles }: { roles: Roles }) {
     const t = useTranslation();
     const tags = FLAGS.filter(([flag]) => roles[flag]).map(([, label]) => t(label));
     if (roles.sender)
-        tags.unshift(
-            t("alerts.sendsUpTo", { severity: t(SEVERITY_LABELS[roles.sender]) }),
-            ...roles.templates,
-            ...(roles.sites ?? []),
-        );
+        tags.unshift(t("alerts.sendsUpTo", { severity: t(SEVERITY_LABELS[roles.sender]) }), ...(roles.sites ?? []));
     return (
         <p className="row wrap">
             {(tags.length > 0 ? tags : [t("alerts.noRoles")]).map((tag) => (
@@ -95,6 +93,12 @@ function RoleTags({ roles }: { roles: Roles }) {
                     {tag}
                 </span>
             ))}
+            {roles.sender &&
+                roles.templates.map((id) => (
+                    <span key={id} className="tag">
+                        <TemplateName id={id} />
+                    </span>
+                ))}
         </p>
     );
 }

@@ -1,14 +1,16 @@
 /** Templates, with their editor and examples to start from. */
 import { useState } from "react";
 import type { Plan, AlertsApi } from "../../../client/alerts/api.ts";
-import { firstAudience, defaultSteps, unusedId, listedTitle } from "../../../client/alerts/plans.ts";
+import { blanksOf, firstAudience, defaultSteps, unusedId } from "../../../client/alerts/plans.ts";
 import { Button } from "../../../design/Button.tsx";
 import { ErrorLine, ErrorText } from "../../ErrorLine.tsx";
 import { router } from "../../router.ts";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
-import { AlertHead } from "../AlertCard.tsx";
+import { ScriptId } from "../ScriptId.tsx";
+import { Blanks } from "../../parts/Blanks.tsx";
 import { Page } from "../../parts/Page.tsx";
 import { useEmptyPlan, PlanFields } from "../compose/PlanFields.tsx";
+import { PlanHead } from "../compose/PlanHead.tsx";
 import { Reach } from "../compose/Reach.tsx";
 import { BLANK_ID, TemplateTile } from "../compose/TemplateTile.tsx";
 import { FormDialog } from "../../parts/controls.tsx";
@@ -56,7 +58,7 @@ export function TemplatesPage({ id }: { id?: string }) {
         <TemplateTile key={of.id} section="templates" id={of.id} plan={of.plan} />
     );
     return (
-        <Page title={t("alerts.templates")} subtitle={stored && <p className="sm muted mono">{id}</p>}>
+        <Page title={t("alerts.templates")} subtitle={stored && <ScriptId id={stored.id} />}>
             <ErrorLine error={error} />
             {(!id || stored) && <Gaps id={id} />}
             {value && id && <TemplateEditor id={stored?.id} initial={initial} />}
@@ -137,7 +139,7 @@ function TemplateEditor({ id, initial }: { id?: string; initial: Plan }) {
                 <PlanFields plan={plan} highest="critical" choices={choices} onChange={setPlan} />
             </div>
             <div className="al-form al-send">
-                <AlertHead of={{ ...plan, title: plan.title || "…", drill: false }} />
+                <PlanHead plan={plan} blanks={blanksOf(plan)} />
                 <p className="hint">{t("alerts.blanksHint", { example: `{${t("alerts.place")}}` })}</p>
                 {audience.audience.length === 0 ? (
                     <p className="al-note info">{t("alerts.needsRecipients")}</p>
@@ -169,7 +171,9 @@ function TemplateEditor({ id, initial }: { id?: string; initial: Plan }) {
                         submit={(api) => api.deleteTemplate(id).then(showList)}
                         onClose={() => setDeleting(false)}
                     >
-                        <b>{listedTitle(initial)}</b>
+                        <b>
+                            <Blanks of={initial.title} />
+                        </b>
                     </FormDialog>
                 )}
             </div>

@@ -8,6 +8,7 @@ import { ErrorLine } from "../../ErrorLine.tsx";
 import { useTranslation } from "../../useTranslation.ts";
 import { SecretField } from "../../parts/SecretField.tsx";
 import { Checkbox, ConfirmButton, DurationSelect, FormDialog, Select } from "../../parts/controls.tsx";
+import { TemplateName } from "../TemplateName.tsx";
 import { TextArea } from "../../parts/TextArea.tsx";
 import { useInbox, alertsApiOf } from "../../data/useAlerts.ts";
 import { CAP_SEVERITY_LABELS } from "./labels.ts";
@@ -52,7 +53,9 @@ export function CapSources() {
                     <b>{source.name}</b>
                     <dl className="kv">
                         <dt>{t("onCall.template")}</dt>
-                        <dd>{source.template}</dd>
+                        <dd>
+                            <TemplateName id={source.template} />
+                        </dd>
                         <dt>{t("incidents.automatic")}</dt>
                         <dd>
                             {t(source.automatic_from ? CAP_SEVERITY_LABELS[source.automatic_from] : "incidents.never")}
