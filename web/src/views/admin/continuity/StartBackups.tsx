@@ -17,7 +17,7 @@ import { saveFile } from "../import/saveFile.ts";
 import { ActionDialog } from "../parts/ActionDialog.tsx";
 import "./recoverySheet.css";
 
-export function StartBackups({ onDone }: { onDone: () => void }) {
+export function StartBackups({ isPrimary = true, onDone }: { isPrimary?: boolean; onDone: () => void }) {
     const t = useTranslation();
     const client = useClient();
     const [sheet, setSheet] = useState<RecoverySheet | null>(null);
@@ -29,7 +29,7 @@ export function StartBackups({ onDone }: { onDone: () => void }) {
     };
     return (
         <>
-            <Button variant="primary" size="small" onClick={prepare}>
+            <Button variant={isPrimary ? "primary" : "default"} size="small" onClick={prepare}>
                 {t("adminReadiness.startBackups")}
             </Button>
             {sheet && <SheetDialog sheet={sheet} onDone={onDone} onClose={() => setSheet(null)} />}

@@ -1,6 +1,6 @@
 /** How many messages people cannot decrypt, without any content. */
-import { Name } from "../../../design/Name.tsx";
 import { Link } from "../../Link.tsx";
+import { PersonName } from "../../parts/controls.tsx";
 import { useTranslation } from "../../useTranslation.ts";
 import { useServerData } from "../../data/useServerData.ts";
 import { adminApiOf } from "../../../client/admin/admin.ts";
@@ -18,28 +18,32 @@ export function UnreadableMessages() {
     );
     if (!value) return null;
     return (
-        <section className="card recent unreadable">
-            <h2>{t("adminNodes.unreadable")}</h2>
-            <p>
-                {value.people === 0
-                    ? t("adminNodes.unreadableNone")
-                    : t("adminNodes.unreadableCounts", { waiting: value.waiting, lost: value.lost })}
-            </p>
-            {value.people > 0 && (
-                <>
-                    <ul>
-                        {value.entries.slice(0, PEOPLE_SHOWN).map(({ user_id: id, waiting, lost }) => (
-                            <li key={id} className="row wrap">
-                                <Link to={{ page: "admin", section: "people", item: id }} className="grow">
-                                    <Name of={id} />
-                                </Link>
-                                <span className="sm dim">{t("adminNodes.unreadableCounts", { waiting, lost })}</span>
-                            </li>
-                        ))}
-                    </ul>
-                    <p className="sm muted">{t("adminNodes.unreadableAdvice")}</p>
-                </>
-            )}
-        </section>
+        <details className="fold" open={value.people > 0}>
+            <summary>{t("adminNodes.unreadable")}</summary>
+            <div className="card recent unreadable">
+                <p>
+                    {value.people === 0
+                        ? t("adminNodes.unreadableNone")
+                        : t("adminNodes.unreadableCounts", { waiting: value.waiting, lost: value.lost })}
+                </p>
+                {value.people > 0 && (
+                    <>
+                        <ul>
+                            {value.entries.slice(0, PEOPLE_SHOWN).map(({ user_id: id, waiting, lost }) => (
+                                <li key={id} className="row wrap">
+                                    <Link to={{ page: "admin", section: "people", item: id }} className="grow">
+                                        <PersonName id={id} />
+                                    </Link>
+                                    <span className="sm dim">
+                                        {t("adminNodes.unreadableCounts", { waiting, lost })}
+                                    </span>
+                                </li>
+                            ))}
+                        </ul>
+                        <p className="sm muted">{t("adminNodes.unreadableAdvice")}</p>
+                    </>
+                )}
+            </div>
+        </details>
     );
 }
