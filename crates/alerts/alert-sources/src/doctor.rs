@@ -45,12 +45,13 @@ fn incoming_mail(alerts: &Alerts, port: &MailPort) -> Vec<Finding> {
 async fn feeds_and_webhooks(alerts: Alerts) -> Result<Vec<Finding>, Refusal> {
     let (feeds, webhooks) =
         alerts.engine.read(|reader| Ok((reader.cap_sources()?, reader.webhooks()?))).await?;
-    let feeds = feeds.into_iter().map(|feed| ("warnings", feed.id, feed.error));
-    let all = feeds.chain(webhooks.into_iter().map(|webhook| ("webhooks", webhook.id, webhook.error)));
+    let feeds = feeds.into_iter().map(|feed| ("warnings", feed.id, feed.source.name, feed.error));
+    let webhooks = webhooks.into_iter().map(|hook| ("webhooks", hook.id, hook.webhook.name, hook.error));
     let remedy = "the server retries by itself once the cause is removed";
-    Ok(all
-        .filter_map(|(check, id, error)| {
-            Some(Finding::fault(check, format!("{id} fails: {}", error?), remedy).about(id))
+    Ok(feeds
+        .chain(webhooks)
+        .filter_map(|(check, id, name, error)| {
+            Some(Finding::fault(check, format!("\"{name}\" fails: {}", error?), remedy).about(id))
         })
         .collect())
 }

@@ -188,7 +188,7 @@ pub(crate) async fn check(alerts: Alerts) -> Result<Vec<Finding>, Refusal> {
         for (id, plan) in templates.iter().filter(|(_, plan)| plan::targets(plan).any(is_deleted)) {
             let found = format!(
                 "the template \"{}\" names a group, rota, place or person that {server} no longer has",
-                plan.title
+                plan.title.replace(['{', '}'], "")
             );
             findings
                 .push(Finding::warning(CHECK, found, "choose its audience again").about(&server).about(id));

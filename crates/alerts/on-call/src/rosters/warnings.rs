@@ -25,7 +25,7 @@ pub(crate) async fn check(alerts: Alerts) -> Result<Vec<Finding>, Refusal> {
             if status.is_running_out {
                 let finding = Finding::fault(
                     "rosters",
-                    format!("the roster of {id} ends at {end}"),
+                    format!("the roster of \"{}\" ends at {end}", rota.name),
                     "import the next one under Alerts > On call",
                 );
                 findings.push(finding.about(&id).announced(warning(texts.roster_ends, &end)));
@@ -33,7 +33,7 @@ pub(crate) async fn check(alerts: Alerts) -> Result<Vec<Finding>, Refusal> {
             if let Some(error) = status.error {
                 let finding = Finding::fault(
                     "rosters",
-                    format!("the subscription of {id} fails: {error}"),
+                    format!("the subscription of \"{}\" fails: {error}", rota.name),
                     "open the rota under Alerts > On call",
                 );
                 findings.push(
