@@ -62,7 +62,12 @@ export function AuditPage({ back }: { back?: "records" }) {
         {
             head: t("audit.toWhom"),
             named: true,
-            cell: (one: AuditEntry) => (one.target ? <bdi className="target">{targetName(one)}</bdi> : null),
+            cell: (one: AuditEntry) =>
+                one.target?.startsWith("@") ? (
+                    <PersonCell id={one.target} />
+                ) : (
+                    one.target && <bdi className="target">{targetName(one)}</bdi>
+                ),
         },
         {
             head: t("audit.node"),
@@ -163,6 +168,12 @@ function EntryDetails({ entry }: { entry: AuditEntry }) {
             {(targetsGroup(entry) || targetsRoom(entry)) && (
                 <>
                     <dt>{t(targetsRoom(entry) ? "audit.roomId" : "audit.groupId")}</dt>
+                    <dd className="mono">{entry.target}</dd>
+                </>
+            )}
+            {entry.target?.startsWith("@") && (
+                <>
+                    <dt>{t("audit.toWhom")}</dt>
                     <dd className="mono">{entry.target}</dd>
                 </>
             )}

@@ -10,6 +10,8 @@ import {
 } from "../../../client/holdings/leavingPlan.ts";
 import { Name } from "../../../design/Name.tsx";
 import { formatCount } from "../../../model/admin/format.ts";
+import { Blanks } from "../../parts/Blanks.tsx";
+import { PersonName } from "../../parts/controls.tsx";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { fateText, KIND_LABELS, roleNames } from "./holdingLabels.ts";
 
@@ -17,6 +19,16 @@ interface Props {
     things: Things;
     plan: LeavingPlan;
     onChoose: (key: string, choice: Choice) => void;
+}
+
+function ThingName({ kind, name }: Pick<Things, "kind"> & Pick<Thing, "name">) {
+    if (kind === "template")
+        return (
+            <bdi>
+                <Blanks of={name} />
+            </bdi>
+        );
+    return kind === "deputy" ? <PersonName id={name} /> : <Name of={name} />;
 }
 
 export function HoldingList({ things, plan, onChoose }: Props) {
@@ -39,7 +51,9 @@ export function HoldingList({ things, plan, onChoose }: Props) {
                 {things.things.map((thing) => (
                     <li key={thing.id}>
                         <span className="grow">
-                            <Name of={thing.name} className="b" />{" "}
+                            <b>
+                                <ThingName kind={things.kind} name={thing.name} />
+                            </b>{" "}
                             {thing.is_stopped && <span className="tag urgent">{t("adminLeaving.stopped")}</span>}
                         </span>
                         {things.actions.length > 1 && (
