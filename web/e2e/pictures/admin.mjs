@@ -54,8 +54,8 @@ export async function ready(studio) {
 
     // On a slow machine, the server reports an overload for a while.
     await studio.page.locator('[data-line][data-state="gap"]').first().waitFor({ state: "detached" });
-    await studio.page.locator(".readiness-columns").evaluate((columns) => {
-        for (let parent = columns; parent; parent = parent.parentElement) parent.scrollTop = 0;
+    await studio.page.locator(".readiness").evaluate((list) => {
+        for (let parent = list; parent; parent = parent.parentElement) parent.scrollTop = 0;
     });
 }
 

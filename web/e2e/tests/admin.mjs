@@ -174,6 +174,8 @@ export const tests = {
             preset: "public_chat",
         });
         await a.click('.rail a:has-text("Admin")');
+        await a.click('summary:has-text("Good to know")');
+        await a.click('summary:has-text("In order")');
         await a.waitForSelector('[data-line="machines"]:has-text("Running on a single node")');
         await a.waitForSelector('[data-line="phone"] a:has-text("Add number")');
         // A sole administrator closes these gaps alone.

@@ -1,4 +1,4 @@
-// The first day of an organisation, from an empty data directory with default settings, until the first page says "All is ready".
+// The first day of an organisation, from an empty data directory with default settings, until the first page has nothing left to do.
 // The administrator uses only what the screen shows. Two colleagues use browsers, and scripts stand in for the apps of the others.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -17,7 +17,28 @@ const LAST = ["Frei", "Lüthi", "Rochat", "Nowak", "Pedretti"];
 
 const press = (page, name) => page.getByRole("button", { name, exact: true }).last().click();
 const open = (page, name) => page.getByRole("link", { name }).first().click();
-const line = (page, id, state) => page.waitForSelector(`[data-line="${id}"][data-state="${state}"]`);
+
+/** A gap is in view. The other lines may be folded. */
+const line = (page, id, state) =>
+    page.waitForSelector(`[data-line="${id}"][data-state="${state}"]`, {
+        state: state === "gap" ? "visible" : "attached",
+    });
+
+/** The button is folded unless the gap is the next thing to do, which it can become at any time. */
+async function acceptGap(page, gap) {
+    await gap.evaluate((line) => line.querySelector(".brief")?.setAttribute("open", ""));
+    await gap.getByRole("button", { name: "Accept gap" }).click();
+    await page.getByRole("dialog").getByRole("button", { name: "Accept gap" }).click();
+}
+
+/** The disk of this machine may be nearly full, which would come first. */
+async function beginsWithOneThing(page) {
+    const gaps = page.locator('[data-state="gap"]:not([data-line="disk"])');
+    assert.equal(await gaps.first().getAttribute("data-line"), "people");
+    assert.equal(await page.locator(".adm-page .pri:visible").count(), 1);
+    assert.equal(await page.locator('[data-state="ready"]:visible').count(), 0);
+    for (const gap of await gaps.all()) assert.ok(await gap.locator(".remedy .btn").first().isVisible());
+}
 
 async function download(page, name) {
     const [file] = await Promise.all([page.waitForEvent("download"), press(page, name)]);
@@ -138,8 +159,7 @@ async function rehearse(server, page, apps) {
     await rehearsal.getByText("Not reached, and why").click();
     await rehearsal.getByText("Zoë Rochat").waitFor();
     await lookAtBoth(page, "day-one-rehearsal");
-    await rehearsal.getByRole("button", { name: "Accept gap" }).click();
-    await page.getByRole("dialog").getByRole("button", { name: "Accept gap" }).click();
+    await acceptGap(page, rehearsal);
     await line(page, "rehearsal/offline", "accepted");
     const { entries } = await call(server, "GET", "/_alphorn/v1/alerts/inbox", undefined, apps[1]);
     const { alert } = entries.find(({ stage }) => stage !== "answered");
@@ -213,6 +233,7 @@ async function dayOne(world) {
     await firstPage(page);
     for (const id of ["people", "ringing", "test", "backup"]) await line(page, id, "gap");
     for (const id of ["senders", "templates"]) await line(page, id, "ready");
+    await beginsWithOneThing(page);
     await lookAtBoth(page, "day-one-not-ready");
     await accessible(page, "readiness");
 
@@ -232,14 +253,15 @@ async function dayOne(world) {
     await rehearse(server, page, apps);
     const deletable = page.locator('[data-line^="backup/deletable"]:has-text("Ransomware could delete")');
     await lookAtBoth(page, "day-one-deletable");
-    await deletable.getByRole("button", { name: "Accept gap" }).click();
-    await page.getByRole("dialog").getByRole("button", { name: "Accept gap" }).click();
+    await acceptGap(page, deletable);
     // The disk of this machine may be nearly full.
     await until(
         "no gap is left",
         async () => (await page.locator('[data-state="gap"]:not([data-line="disk"])').count()) === 0,
     );
-    await page.locator(':text("Accepted gaps: 1"), [data-line="disk"][data-state="gap"]').waitFor();
+    await page.getByText("Accepted gaps: 1").waitFor();
+    await page.locator(':text("Nothing left to do"), [data-line="disk"][data-state="gap"]').waitFor();
+    await page.locator('[data-line="rehearsal/offline"][data-state="ready"]').waitFor();
 
     await lookAtBoth(page, "day-one-ready");
 

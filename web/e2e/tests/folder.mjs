@@ -239,6 +239,7 @@ async function publishing({ server, browser }) {
     await signInWithoutCertificate(server, browser, anna);
     await covered(alerts, 1);
     await desk.goto(`${server.url}/admin/overview`);
+    await desk.getByText("Good to know").click();
     const line = desk.locator('[data-line="folder"]');
     await shown(line, "1 of 2");
     await shown(line, "need the certificate to work offline: 1");

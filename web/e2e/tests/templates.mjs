@@ -14,7 +14,9 @@ async function reword(page, api) {
         (await api("GET", `${ALERTS}/templates`)).templates.find(({ id }) => id === "evacuation-en").plan;
     const before = await stored();
     await open(page, "Templates");
+    await page.locator('.al-tile:has-text("Evacuate") mark:text-is("place")').waitFor();
     await open(page, "Evacuate");
+    await page.locator('.al-head h2 mark:text-is("place")').waitFor();
     await instruction(page).fill("Go to the ICU.");
     assert.ok(await button(page, "Save").isDisabled());
 
@@ -85,7 +87,12 @@ async function connectPhones(page, api) {
 async function adjust(page, api) {
     await open(page, "New alert");
     await open(page, "IT outage");
+    const preview = page.locator(".al-send .al-head");
+    await preview.locator('mark:text-is("system")').first().waitFor();
+    assert.doesNotMatch(await preview.innerText(), /[{}]/);
+    await lookAtBothWidths(page, "template-blank", ".al-send .al-head");
     await page.getByLabel("system", { exact: true }).fill("PACS");
+    await preview.locator("mark").first().waitFor({ state: "detached" });
     await button(page, "Adjust this alert").click();
     await instruction(page).fill("Use paper.");
     await page.getByLabel("Silent alert").check();

@@ -2,8 +2,7 @@
 import { ChevronRight } from "lucide-react";
 import { fetchBackupStatus } from "../../../client/admin/backups.ts";
 import { fetchFindings } from "../../../client/admin/operation.ts";
-import { auditName } from "../../../model/admin/audit.ts";
-import { formatBytes, formatCount, formatDateTime } from "../../../model/admin/format.ts";
+import { formatBytes, formatCount } from "../../../model/admin/format.ts";
 import { isDiskNearlyFull } from "../../../model/admin/serverHealth.ts";
 import { useInboxStore } from "../../data/useAlerts.ts";
 import { usesOwnAuthority } from "../../../client/ownAuthority.ts";
@@ -12,18 +11,19 @@ import { ErrorLine } from "../../ErrorLine.tsx";
 import { errorMessage } from "../../errorMessage.ts";
 import { Link } from "../../Link.tsx";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
-import { AUDIT_LABELS } from "../audit/auditLabels.ts";
-import { useTargetNames } from "../audit/useTargetNames.ts";
 import { UnreadableMessages } from "../operation/UnreadableMessages.tsx";
 import { UpgradeSummary } from "../operation/UpgradeSummary.tsx";
 import { Skeleton } from "../parts/List.tsx";
 import { Page } from "../parts/PageLayout.tsx";
 import { alertLines } from "./alertLines.tsx";
-import { Columns } from "./Columns.tsx";
+import { Checklist } from "./Checklist.tsx";
+import { withFindings } from "./findingLines.tsx";
+import { RecentActs } from "./RecentActs.tsx";
+import { withMissedPeople } from "./Rehearsal.tsx";
 import { serverLines } from "./serverLines.tsx";
 import { SignInServices } from "./SignInServices.tsx";
 import { SiteColumns } from "./SiteColumns.tsx";
-import { TestAlerts } from "./TestAlerts.tsx";
+import { isGoodResult, TestAlerts } from "./TestAlerts.tsx";
 import { useServerData } from "../../data/useServerData.ts";
 import { adminApiOf } from "../../../client/admin/admin.ts";
 import { language as texts } from "../../../i18n/i18n.ts";
@@ -61,8 +61,14 @@ export function OverviewPage() {
                 ],
             );
             const warnsNewcomers = readiness.could_be_let_in > 0 && (await usesOwnAuthority(location.origin));
+            const hasLeavers = findings.some(({ check }) => check === "leavers");
+            const leavers = hasLeavers
+                ? await admin.call("get", "/holdings").catch(logged("OverviewPage", null))
+                : null;
+
             return {
                 warnsNewcomers,
+                leaverNames: new Map(leavers?.holders.map(({ person }) => [person.user_id, person.name])),
                 findings,
                 readiness,
                 coverage,
@@ -76,7 +82,6 @@ export function OverviewPage() {
         },
         REFRESH_MS,
     );
-    const targetName = useTargetNames(seen?.acts ?? []);
     if (!seen) {
         return (
             <Page title={t("adminReadiness.title")} state={t("adminReadiness.about")}>
@@ -84,23 +89,27 @@ export function OverviewPage() {
             </Page>
         );
     }
-    const { readiness, nodes, storage, acts } = seen;
+    const { readiness, nodes, storage, leaverNames } = seen;
     const reload = (): void => void load();
-    const lines = [
+    const own = [
         ...alertLines({ ...readiness, warnsNewcomers: seen.warnsNewcomers }, t, language, reload),
         folderLine(seen.coverage, t),
         ...serverLines(seen, t, language, reload),
     ];
+    const lines = withFindings(own, seen.findings, { t, language, leaverNames }).map((line) =>
+        withMissedPeople(line, api, reload),
+    );
+
     const [reports, tight] = [seen.reports.entries, isDiskNearlyFull(storage)];
     const free = storage.free_bytes === null ? null : formatBytes(storage.free_bytes, language);
     const open = seen.reports.next === null ? formatCount(reports.length, language) : `${reports.length}+`;
     return (
         <Page title={t("adminReadiness.title")} state={t("adminReadiness.about")}>
             {failure && <ErrorLine error={errorMessage(failure)} />}
+            <Checklist lines={lines.filter((line) => !isGoodResult(line))} isStale={failure !== null} reload={reload} />
             <UpgradeSummary />
-            <Columns own={lines} findings={seen.findings} isStale={failure !== null} reload={reload} />
             <SiteColumns own={readiness} reload={reload} />
-            <TestAlerts found={readiness} reload={reload} />
+            <TestAlerts found={readiness} lines={lines} reload={reload} />
             <SignInServices reload={reload} />
             <div className="figures">
                 <Figure section="nodes" name={t("admin.nodes")} figure={formatCount(nodes.length, language)} />
@@ -113,24 +122,7 @@ export function OverviewPage() {
                 <Figure section="reports" name={t("adminNodes.openReports")} figure={open} warn={reports.length > 0} />
             </div>
             <UnreadableMessages />
-            <section className="card recent">
-                <h2>{t("adminNodes.recent")}</h2>
-                <ul>
-                    {acts.map((entry) => {
-                        const words = AUDIT_LABELS[auditName(entry)];
-                        return (
-                            <li key={entry.entry} className="row">
-                                <span className="grow">
-                                    <b>{words ? t(words) : entry.action}</b>{" "}
-                                    {entry.target && <bdi className="dim">{targetName(entry)}</bdi>}
-                                </span>
-                                <time className="sm dim nowrap">{formatDateTime(entry.at_ms, language)}</time>
-                            </li>
-                        );
-                    })}
-                </ul>
-                <Link to={{ page: "admin", section: "audit" }}>{t("adminNodes.wholeLog")}</Link>
-            </section>
+            <RecentActs acts={seen.acts} />
         </Page>
     );
 }

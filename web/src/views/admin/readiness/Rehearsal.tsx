@@ -1,6 +1,6 @@
 /** Starts the rehearsal of an outage, and names those who would be missed without the Internet. */
 import { useId, useState } from "react";
-import type { Schemas } from "../../../client/alerts/api.ts";
+import type { AlertsApi, Schemas } from "../../../client/alerts/api.ts";
 import { Button } from "../../../design/Button.tsx";
 import { language } from "../../../i18n/i18n.ts";
 import { obstacleText } from "../../parts/alertLabels.ts";
@@ -12,6 +12,39 @@ import { ActionDialog } from "../parts/ActionDialog.tsx";
 import { Skeleton } from "../parts/List.tsx";
 import { useServerData } from "../../data/useServerData.ts";
 import { adminApiOf } from "../../../client/admin/admin.ts";
+import type { LineProps } from "./Line.tsx";
+
+export const REHEARSAL = "rehearsal/offline";
+
+/** Adds the people who would be missed to the lines that count them, and its button to that of the rehearsal. */
+export function withMissedPeople(line: LineProps, api: AlertsApi, reload: () => void): LineProps {
+    const load = { "phones/offline": api.reachWithoutInternet, [REHEARSAL]: api.lastRehearsal }[line.id];
+    if (!load) return line;
+
+    const { people = 0, count = 0 } = line.findings?.[0]?.values ?? {};
+    const missed = people > count && <MissedPeople count={people - count} load={load} />;
+    if (line.id !== REHEARSAL)
+        return {
+            ...line,
+            text: (
+                <>
+                    {line.text}
+                    {missed}
+                </>
+            ),
+        };
+
+    return {
+        ...line,
+        step: (isPrimary) => <Rehearse isPrimary={isPrimary} onDone={reload} />,
+        children: (
+            <>
+                {people > 0 && <RehearsalDetails reached={count} />}
+                {missed}
+            </>
+        ),
+    };
+}
 
 interface RehearseProps {
     isPrimary?: boolean;
@@ -53,7 +86,7 @@ export function Rehearse({ isPrimary, cutOff, onDone }: RehearseProps) {
 const DETAILS_REFRESH_MS = 60_000;
 
 /** How many count as reached although nothing shows that it got to them in person, and how many could be let in. */
-export function RehearsalDetails({ reached }: { reached: number }) {
+function RehearsalDetails({ reached }: { reached: number }) {
     const t = useTranslation();
     const { value } = useServerData(
         alertsApiOf,
@@ -77,7 +110,7 @@ interface MissedProps {
 }
 
 /** The list can have thousands of names, so it is loaded when it is opened. */
-export function MissedPeople(props: MissedProps) {
+function MissedPeople(props: MissedProps) {
     const t = useTranslation();
     const [isOpen, setOpen] = useState(false);
     return (

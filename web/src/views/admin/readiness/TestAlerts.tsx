@@ -1,4 +1,4 @@
-/** Sends and schedules test alerts, and lists who has not answered the last one. */
+/** Sends and schedules test alerts, and shows the results of the last ones. */
 import { useState } from "react";
 import type { Schemas } from "../../../client/alerts/api.ts";
 import { Button } from "../../../design/Button.tsx";
@@ -11,7 +11,8 @@ import { ErrorLine } from "../../ErrorLine.tsx";
 import { useAsyncAction } from "../../useAsyncAction.ts";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { ActionDialog } from "../parts/ActionDialog.tsx";
-import { Rehearse } from "./Rehearsal.tsx";
+import { Line, type LineProps } from "./Line.tsx";
+import { REHEARSAL, Rehearse } from "./Rehearsal.tsx";
 
 /** The value of a date and time field, for ten o'clock some days from now. */
 function tenOClockIn(days: number): string {
@@ -74,7 +75,17 @@ function ScheduleDialog({ onDone, onClose }: { onDone: () => void; onClose: () =
     );
 }
 
-export function TestAlerts({ found, reload }: { found: Schemas["Readiness"]; reload: () => void }) {
+/** Somebody who has just sent a test looks for its result, so a good one is shown here instead of being folded. */
+export const isGoodResult = ({ id, state }: LineProps): boolean =>
+    state === "ready" && ["test", REHEARSAL].includes(id);
+
+interface TestAlertsProps {
+    found: Schemas["Readiness"];
+    lines: LineProps[];
+    reload: () => void;
+}
+
+export function TestAlerts({ found, lines, reload }: TestAlertsProps) {
     const t = useTranslation();
     const language = useLanguage();
     const { api } = useInboxStore();
@@ -82,9 +93,21 @@ export function TestAlerts({ found, reload }: { found: Schemas["Readiness"]; rel
     const [isScheduling, setScheduling] = useState(false);
     const { last_test: test, next_test_at: next } = found;
     const stop = (): void => void action.run(() => api.scheduleTests(null)).then(reload);
+
+    const results = lines.filter(isGoodResult);
+    const isOfferedAbove = (id: string): boolean =>
+        lines.some((line) => line.id === id && line.state === "gap" && line.step !== undefined);
+
     return (
         <section className="card test-alerts">
             <h2>{t("adminReadiness.tests")}</h2>
+            {results.length > 0 && (
+                <ul className="results">
+                    {results.map((line) => (
+                        <Line key={line.id} {...line} reload={reload} />
+                    ))}
+                </ul>
+            )}
             <p className="sm muted">
                 {next
                     ? t(found.tests_without_internet ? "adminReadiness.nextRehearsal" : "adminReadiness.nextTest", {
@@ -93,8 +116,8 @@ export function TestAlerts({ found, reload }: { found: Schemas["Readiness"]; rel
                     : t("adminReadiness.noSchedule")}
             </p>
             <div className="row">
-                {test && <SendTest onDone={reload} />}
-                <Rehearse onDone={reload} />
+                {!isOfferedAbove("test") && <SendTest onDone={reload} />}
+                {!isOfferedAbove(REHEARSAL) && <Rehearse onDone={reload} />}
                 <Button size="small" onClick={next ? stop : () => setScheduling(true)}>
                     {t(next ? "adminReadiness.stopSchedule" : "adminReadiness.schedule")}
                 </Button>

@@ -8,7 +8,7 @@ import { useClient } from "../../ClientContext.ts";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { useAsyncAction } from "../../useAsyncAction.ts";
 import { useTranslation } from "../../useTranslation.ts";
-import { StepLink, type LineProps } from "./Line.tsx";
+import { stepLink, type LineProps, type Step } from "./Line.tsx";
 import { SendTest } from "./TestAlerts.tsx";
 import { TemplateGaps } from "../../parts/TemplateGaps.tsx";
 
@@ -51,7 +51,7 @@ export function alertLines(
                   state: "gap",
                   title: t("adminReadiness.alone"),
                   text: t("adminReadiness.aloneText"),
-                  step: <StepLink to={{ page: "admin", section: "import" }} label="adminReadiness.import" />,
+                  step: stepLink({ page: "admin", section: "import" }, "adminReadiness.import"),
               }
             : {
                   id: "people",
@@ -65,7 +65,7 @@ export function alertLines(
                   ]
                       .join(" ")
                       .trim(),
-                  step: <StepLink to={{ page: "admin", section: "invitations" }} label="adminNodes.stepInvite" />,
+                  step: stepLink({ page: "admin", section: "invitations" }, "adminNodes.stepInvite"),
               },
         {
             id: "ringing",
@@ -73,7 +73,7 @@ export function alertLines(
             state: state("ringing"),
             title: t("adminReadiness.ringing", share(found.ringing)),
             text: t("adminReadiness.ringingText"),
-            step: <StepLink to={{ page: "admin", section: "unreachable" }} label="adminReadiness.seeWho" />,
+            step: stepLink({ page: "admin", section: "unreachable" }, "adminReadiness.seeWho"),
         },
         {
             id: "senders",
@@ -81,15 +81,9 @@ export function alertLines(
             state: state("senders"),
             title: names ? t("adminReadiness.senders", { names }) : t("adminReadiness.noSenders"),
             text: t(found.sole_administrator ? "adminReadiness.soleAdministrator" : "adminReadiness.twoPeople"),
-            step: found.sole_administrator ? (
-                <StepButton
-                    label="adminReadiness.letMeSend"
-                    run={(api, me) => api.setRoles(me, ALL_ROLES)}
-                    onDone={reload}
-                />
-            ) : (
-                <StepLink to={{ page: "alerts", section: "roles" }} label="adminReadiness.chooseSenders" />
-            ),
+            step: found.sole_administrator
+                ? stepButton("adminReadiness.letMeSend", (api, me) => api.setRoles(me, ALL_ROLES), reload)
+                : stepLink({ page: "admin", section: "alert-roles" }, "adminReadiness.chooseSenders"),
         },
         templatesLine(found, t, language, reload),
         {
@@ -100,7 +94,7 @@ export function alertLines(
                 ? t("adminReadiness.test", { ...share(test.answered), time: formatDateTime(test.sent_at, language) })
                 : t("adminReadiness.noTest"),
             text: t(has("test_due") ? "adminReadiness.testDue" : testText),
-            step: !test?.open && <SendTest isPrimary onDone={reload} />,
+            step: test?.open ? undefined : (isPrimary) => <SendTest isPrimary={isPrimary} onDone={reload} />,
         },
     ];
 }
@@ -121,13 +115,7 @@ function templatesLine(found: Readiness, t: Translate, language: Language, reloa
         state: found.gaps.includes("templates") ? "gap" : "ready",
         title: t("adminReadiness.templates", { count: formatCount(found.templates, language) }),
         text: t("adminReadiness.templatesText"),
-        step: (
-            <StepButton
-                label="adminReadiness.addTemplates"
-                run={(api) => api.addStandardTemplates(language)}
-                onDone={reload}
-            />
-        ),
+        step: stepButton("adminReadiness.addTemplates", (api) => api.addStandardTemplates(language), reload),
     };
 }
 
@@ -135,9 +123,14 @@ interface StepButtonProps {
     label: TranslationKey;
     run: (api: AlertsApi, me: string) => Promise<unknown>;
     onDone: () => void;
+    isPrimary: boolean;
 }
 
-function StepButton({ label, run, onDone }: StepButtonProps) {
+function stepButton(label: TranslationKey, run: StepButtonProps["run"], onDone: () => void): Step {
+    return (isPrimary) => <StepButton label={label} run={run} onDone={onDone} isPrimary={isPrimary} />;
+}
+
+function StepButton({ label, run, onDone, isPrimary }: StepButtonProps) {
     const t = useTranslation();
     const { session } = useClient();
     const inbox = useInboxStore();
@@ -147,7 +140,12 @@ function StepButton({ label, run, onDone }: StepButtonProps) {
     };
     return (
         <div>
-            <Button variant="primary" size="small" busy={action.busy} onClick={() => void press()}>
+            <Button
+                variant={isPrimary ? "primary" : "default"}
+                size="small"
+                busy={action.busy}
+                onClick={() => void press()}
+            >
                 {t(label)}
             </Button>
             <ErrorLine error={action.error} />

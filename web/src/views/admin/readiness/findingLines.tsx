@@ -5,45 +5,45 @@ import type { Language, Translate, TranslationKey } from "../../../i18n/i18n.ts"
 import { formatCount, formatDateTime } from "../../../model/admin/format.ts";
 import { localpart } from "../../../model/names.ts";
 import { stateOf, worstState } from "../../../model/admin/readiness.ts";
-import { StepLink, type LineProps } from "./Line.tsx";
+import { PersonName } from "../../parts/controls.tsx";
+import { stepLink, type LineProps } from "./Line.tsx";
+import { CHECKS, kindOf } from "./remedies.ts";
 
-const SUBJECTS: Record<string, TranslationKey> = {
-    address: "adminReadiness.checkAddress",
-    budget: "adminReadiness.checkBudget",
-    calls: "adminReadiness.checkCalls",
-    certificate: "adminReadiness.checkCertificate",
-    clock: "adminReadiness.checkClock",
-    conferences: "adminReadiness.checkConferences",
-    database: "adminReadiness.checkDatabase",
-    directory: "adminReadiness.checkDirectory",
-    disk: "adminReadiness.checkDisk",
-    dns: "adminReadiness.checkDns",
-    "file space": "adminReadiness.checkFileSpace",
-    files: "adminReadiness.checkFiles",
-    push: "adminReadiness.checkPush",
-    replica: "adminReadiness.checkReplica",
-    restore: "adminReadiness.checkRestore",
-    "sign-in": "adminReadiness.checkSignIn",
-    sms: "adminReadiness.checkSms",
-};
+/** What the texts of lines are made from. */
+export interface Wording {
+    t: Translate;
+    language: Language;
+    /** By user id. */
+    leaverNames: ReadonlyMap<string, string>;
+}
 
 /** It has its own line, so that accepting it hides no other gap of the backup. */
 const DELETABLE = "backup/deletable";
 
 const IP_ADDRESS = /^[\d.:]+$|:.*:/;
 
+const USER_ID = /(@[^\s:]+:[\w.-]*\w(?::\d+)?)/;
+
 const capitalised = (text: string): string =>
     text.replace(/^[a-z]+(?=[,:]? |$)/, (word) => word.charAt(0).toUpperCase() + word.slice(1));
 
-/** The server describes causes and remedies in English. */
-export function FindingText({ finding: { found, remedy, node } }: { finding: Finding }) {
+/** Browsers may reach an address that the server cannot, so that is a failure only until somebody accepts it. */
+const isFailure = (finding: Finding): boolean =>
+    stateOf(finding) === "gap" && (finding.nature === "fault" || finding.grade === "problem");
+
+/** The server describes causes and remedies in English, and people by their ids. */
+function FindingText({ finding: { found, remedy, node } }: { finding: Finding }) {
     const text = `${capitalised(found)}${node ? ` (node ${node})` : ""}. ${remedy && `${capitalised(remedy)}.`}`;
-    return <span lang="en">{text.replace(/`([^`]*)`/g, "“$1”")}</span>;
+    const parts = text.replace(/`([^`]*)`/g, "“$1”").split(USER_ID);
+
+    return (
+        <p lang="en">{[...parts.entries()].map(([at, part]) => (at % 2 ? <PersonName key={at} id={part} /> : part))}</p>
+    );
 }
 
 /** The title and text of the findings that the page always shows. */
 function translated({ id, grade, values, services }: Finding): [TranslationKey, TranslationKey] | null {
-    switch (id.split("@")[0]) {
+    switch (kindOf(id)) {
         case "sign-in":
             return "count" in values ? ["adminReadiness.canSignIn", "adminReadiness.canSignInText"] : null;
         case DELETABLE:
@@ -73,7 +73,7 @@ function translated({ id, grade, values, services }: Finding): [TranslationKey, 
 }
 
 /** A finding about leavers names one person, what has no owner, or all further people. */
-function leaverLine(finding: Finding, t: Translate): LineProps {
+function leaverLine(finding: Finding, { t, leaverNames }: Wording): Pick<LineProps, "title" | "text" | "step"> {
     const { id, values } = finding;
     const subject = id.slice(id.indexOf("/") + 1);
     const item = subject.startsWith("@") || subject === UNOWNED ? subject : undefined;
@@ -81,69 +81,82 @@ function leaverLine(finding: Finding, t: Translate): LineProps {
     const text = finding.nature === "fault" ? "adminLeaving.readyStopped" : "adminLeaving.readyText";
 
     return {
-        id,
-        state: stateOf(finding),
-        findings: [finding],
         title: item
-            ? t(title, { name: localpart(item), count: values.things ?? 0 })
+            ? t(title, { name: leaverNames.get(item) ?? localpart(item), count: values.things ?? 0 })
             : t("adminLeaving.morePeople", { count: values.people ?? 0 }),
         text: t(text),
-        step: <StepLink to={{ page: "admin", section: "leaving", item }} label="adminLeaving.decide" />,
+        step: stepLink({ page: "admin", section: "leaving", item }, "adminLeaving.decide"),
     };
 }
 
-export function lineOf(finding: Finding, t: Translate, language: Language): LineProps {
+function lineOf(finding: Finding, wording: Wording): LineProps {
+    const { t, language } = wording;
     const { id, check, values, services } = finding;
-    if (check === "leavers" && ("things" in values || "people" in values)) return leaverLine(finding, t);
+    const line = { id, state: stateOf(finding), isFailing: isFailure(finding), findings: [finding] };
+    if (check === "leavers" && ("things" in values || "people" in values))
+        return { ...line, ...leaverLine(finding, wording) };
 
-    const [line, keys, subject] = [
-        { id, state: stateOf(finding), findings: [finding] },
-        translated(finding),
-        SUBJECTS[check],
-    ];
-    if (!keys)
-        return { ...line, title: subject ? t(subject) : capitalised(check), text: <FindingText finding={finding} /> };
+    const keys = translated(finding);
+    if (!keys) {
+        const title = CHECKS[check] ? t(CHECKS[check].title) : capitalised(check);
+        return { ...line, title, text: <FindingText finding={finding} />, needsText: true };
+    }
+
     const words = {
         ...Object.fromEntries(Object.entries(values).map(([name, value]) => [name, formatCount(value, language)])),
         time: formatDateTime(values.sent_at ?? 0, language),
         name: services[0]?.name ?? "",
     };
-    return { ...line, title: t(keys[0], words), text: t(keys[1]) };
+    const step =
+        id === "phones/offline"
+            ? stepLink({ page: "admin", section: "channels" }, "adminReadiness.setUpChannels")
+            : undefined;
+    return { ...line, title: t(keys[0], words), text: t(keys[1]), step };
 }
 
-/** Joins each line with the findings of its check, and adds lines for the rest. Failures come first. */
-export function todayLines(
-    own: LineProps[],
-    all: Finding[],
-    t: Translate,
-    language: Language,
-): { lines: LineProps[]; others: LineProps[] } {
-    const today = all.filter((finding) => !finding.without_internet);
-    const belongsTo = (line: LineProps, { id, check }: Finding): boolean =>
-        check === line.check && !id.startsWith(DELETABLE);
-    const merged = own.map((line): LineProps => {
-        const findings = today.filter((finding) => belongsTo(line, finding));
-        const state = worstState(findings.map(stateOf));
-        const open = findings.find((finding) => stateOf(finding) === "gap");
-        const text = open && line.state !== "gap" ? <FindingText key={open.id} finding={open} /> : line.text;
-        return { ...line, findings, text, state: state === "accepted" ? state : worstState([state, line.state]) };
-    });
-    const [first, last, others]: [LineProps[], LineProps[], LineProps[]] = [[], [], []];
-    for (const finding of today.filter((one) => !own.some((line) => belongsTo(line, one)))) {
-        const line = lineOf(finding, t, language);
-        if (line.state === "gap" && finding.nature === "fault") first.push(line);
-        else (line.state === "gap" || line.state === "accepted" || translated(finding) ? last : others).push(line);
-    }
-    return { lines: [...first, ...merged, ...last], others };
-}
+/** Adds the findings of its check to a line of the client, and says what the line itself does not. */
+function merged(line: LineProps, findings: Finding[]): LineProps {
+    const isFailing = line.isFailing || findings.some(isFailure);
+    const found = worstState(findings.map(stateOf));
+    const state = found === "accepted" && !isFailing ? found : worstState([found, line.state]);
 
-const ORDER = ["phones", "budget", "sign-in", "address", "certificate", "rehearsal"];
+    const knowsGap = line.state === "gap";
+    const untold = findings.filter((finding) =>
+        knowsGap ? isFailure(finding) && finding.found !== line.text : stateOf(finding) === "gap",
+    );
+    const text = (
+        <>
+            {knowsGap || untold.length === 0 ? line.text : null}
+            {untold.map((finding) => (
+                <FindingText key={finding.id + finding.found} finding={finding} />
+            ))}
+        </>
+    );
+
+    return { ...line, findings, state, isFailing, text, needsText: untold.length > 0 };
+}
 
 /** Of the nodes' certificates, the one that expires first stands for all good ones. */
-export function offlineLines(all: Finding[], t: Translate, language: Language): LineProps[] {
-    return all
-        .filter((finding) => finding.without_internet)
-        .sort((a, b) => ORDER.indexOf(a.check) - ORDER.indexOf(b.check) || (a.values.days ?? 0) - (b.values.days ?? 0))
-        .filter((finding, index, sorted) => finding.grade !== "good" || sorted[index - 1]?.check !== finding.check)
-        .map((finding) => lineOf(finding, t, language));
+function isRepetition(finding: Finding, all: Finding[]): boolean {
+    if (kindOf(finding.id) !== "certificate/offline" || finding.grade !== "good") return false;
+
+    const certificates = all.filter(({ id }) => kindOf(id) === "certificate/offline");
+    return finding !== certificates.sort((a, b) => (a.values.days ?? 0) - (b.values.days ?? 0))[0];
+}
+
+/** Joins each line of the client with the findings of its check, and adds lines for the rest. */
+export function withFindings(own: LineProps[], all: Finding[], wording: Wording): LineProps[] {
+    const belongsTo = (line: LineProps, { id, check, without_internet }: Finding): boolean =>
+        check === line.check && !without_internet && kindOf(id) !== DELETABLE;
+    const others = all.filter((one) => !own.some((line) => belongsTo(line, one)) && !isRepetition(one, all));
+
+    return [
+        ...own.map((line) =>
+            merged(
+                line,
+                all.filter((finding) => belongsTo(line, finding)),
+            ),
+        ),
+        ...others.map((finding) => lineOf(finding, wording)),
+    ];
 }

@@ -2,7 +2,7 @@
 import type { Schemas } from "../../../client/alerts/api.ts";
 import type { Translate } from "../../../i18n/i18n.ts";
 import { coverageTitle, FolderCoverage } from "../../parts/FolderCoverage.tsx";
-import { StepLink, type LineProps } from "./Line.tsx";
+import { stepLink, type LineProps } from "./Line.tsx";
 
 /** Some phones are always switched off, so only a folder that lacks a file or reaches nobody is a gap. */
 function stateOf(coverage: Schemas["FolderCoverage"]): LineProps["state"] {
@@ -14,14 +14,23 @@ function stateOf(coverage: Schemas["FolderCoverage"]): LineProps["state"] {
 
 /** `coverage` is null if it could not be loaded, as from a node of the previous release. */
 export function folderLine(coverage: Schemas["FolderCoverage"] | null, t: Translate): LineProps {
-    if (!coverage) return { id: "folder", state: "note", title: t("link.folder"), text: t("errors.notLoaded") };
+    const step = stepLink({ page: "alerts", section: "publish" }, "folder.manage");
+    if (!coverage)
+        return {
+            id: "folder",
+            state: "note",
+            isFailing: true,
+            title: t("link.folder"),
+            text: t("errors.notLoaded"),
+            step,
+        };
 
-    const state = stateOf(coverage);
     return {
         id: "folder",
-        state,
+        state: stateOf(coverage),
+        isFailing: coverage.incomplete.length > 0,
         title: coverageTitle(coverage, t),
         text: <FolderCoverage {...coverage} />,
-        step: <StepLink to={{ page: "alerts", section: "publish" }} label="folder.manage" plain={state !== "gap"} />,
+        step,
     };
 }

@@ -7,7 +7,7 @@ import { formatDateTime } from "../../../model/admin/format.ts";
 import type { ServerNode } from "../../../model/admin/serverHealth.ts";
 import { StartBackups } from "../continuity/StartBackups.tsx";
 import { clusterSummary } from "../operation/clusterSummary.ts";
-import { StepLink, type LineProps } from "./Line.tsx";
+import { stepLink, type LineProps } from "./Line.tsx";
 
 export interface ServerState {
     backups: BackupStatus;
@@ -20,7 +20,7 @@ const STATES = { ok: "ready", calm: "note", urgent: "gap", critical: "gap" } as 
 
 function backupLine(status: BackupStatus, t: Translate, language: Language, reload: () => void): LineProps {
     const time = (at: number): string => formatDateTime(at, language);
-    const step = <StepLink to={{ page: "admin", section: "continuity" }} label="adminReadiness.viewBackups" />;
+    const step = stepLink({ page: "admin", section: "continuity" }, "adminReadiness.viewBackups");
     const gap = (title: string, text: string): LineProps => ({
         id: "backup",
         check: "backup",
@@ -29,15 +29,20 @@ function backupLine(status: BackupStatus, t: Translate, language: Language, relo
         text,
         step,
     });
+    const failure = (title: string, text: string): LineProps => ({ ...gap(title, text), isFailing: true });
+
     if (status.muted_restore_ms)
-        return gap(t("adminContinuity.mute", { time: time(status.muted_restore_ms) }), t("adminContinuity.muteText"));
+        return failure(
+            t("adminContinuity.mute", { time: time(status.muted_restore_ms) }),
+            t("adminContinuity.muteText"),
+        );
     if (!status.plan)
         return {
             ...gap(t("adminReadiness.noBackup"), t("adminReadiness.noBackupText")),
-            step: <StartBackups onDone={reload} />,
+            step: (isPrimary) => <StartBackups isPrimary={isPrimary} onDone={reload} />,
         };
     const problem = status.errors[0] ?? status.rehearsals[0]?.problem;
-    if (problem || status.alarms.length > 0) return gap(t("adminReadiness.backupProblem"), problem ?? "");
+    if (problem || status.alarms.length > 0) return failure(t("adminReadiness.backupProblem"), problem ?? "");
     if (!status.complete || !status.last_success_at_ms || status.last_success_outdated)
         return gap(
             t(status.complete ? "adminContinuity.untested" : "adminContinuity.incomplete"),
@@ -58,12 +63,10 @@ export function serverLines(found: ServerState, t: Translate, language: Language
     const { tone, title, text, isInDoubt } = clusterSummary(found.nodes, found.findings, t);
     // A doubt has its own line, on which it can be accepted.
     const state = isInDoubt ? "note" : STATES[tone];
-    const step = (
-        <StepLink to={{ page: "admin", section: "nodes" }} label="adminNodes.stepNodes" plain={state !== "gap"} />
-    );
-    const lines = [
+    const step = stepLink({ page: "admin", section: "nodes" }, "adminNodes.stepNodes");
+    const lines: LineProps[] = [
         backupLine(found.backups, t, language, reload),
-        { id: "machines", check: "machines", state, title, text, step },
+        { id: "machines", check: "machines", state, isFailing: state === "gap", title, text, step },
     ];
     if (found.settings.emergency_phone === null)
         lines.push({
@@ -71,7 +74,7 @@ export function serverLines(found: ServerState, t: Translate, language: Language
             state: "note",
             title: t("adminReadiness.noPhone"),
             text: t("adminReadiness.noPhoneText"),
-            step: <StepLink to={{ page: "admin", section: "settings" }} label="adminNodes.stepPhone" plain />,
+            step: stepLink({ page: "admin", section: "settings" }, "adminNodes.stepPhone"),
         });
     return lines;
 }
