@@ -23,7 +23,10 @@ pub(crate) struct Hospital {
     pub(crate) guide: Api,
     /// The visitor's password.
     pub(crate) password: String,
+    /// Her chat with the guide, whose state has the current step.
     pub(crate) tour_room: String,
+    /// The room in which she catches up.
+    pub(crate) unread_room: String,
     pub(crate) nurse_room: String,
     pub(crate) approver_room: String,
 }

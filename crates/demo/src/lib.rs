@@ -22,7 +22,7 @@ use futures_util::future::join_all;
 use serde_json::json;
 use tokio::signal::unix::{SignalKind, signal};
 
-use crate::hospital::{Hospital, SERVER_NAME, VISITOR};
+use crate::hospital::{Hospital, VISITOR};
 use crate::servers::Servers;
 use crate::staff::Activity;
 use crate::terminal::note;
@@ -100,18 +100,16 @@ async fn start_servers(options: &DemoOptions) -> Result<Servers> {
 
 fn print_sign_in(hospital: &Hospital, servers: &Servers, as_json: bool) -> Result<()> {
     let url = servers.public_url();
-    let tour = format!("{url}/chats/%23tour:{SERVER_NAME}");
     let password = &hospital.password;
     let folder = servers.folder().display().to_string();
 
     let text = if as_json {
-        json!({ "url": url, "tour": tour, "user": VISITOR, "password": password, "folder": folder })
+        json!({ "url": url, "tour": url, "user": VISITOR, "password": password, "folder": folder })
             .to_string()
     } else {
         format!(
             "\nHochmatt Hospital is open. Sign in with a browser on this computer, and follow the tour:\n\n  \
-             Address   {tour}\n  Username  {VISITOR}\n  Password  {password}\n\n\
-             Close the welcome dialog: your profile is already set up.\n\
+             Address   {url}\n  Username  {VISITOR}\n  Password  {password}\n\n\
              All other staff are simulated. Ctrl-C ends the demo and deletes {folder}."
         )
     };

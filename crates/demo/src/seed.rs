@@ -11,9 +11,10 @@ use http::Method;
 use serde_json::json;
 
 use crate::api::{ADMIN, MATRIX};
-use crate::hospital::{APPROVER, CHARGE_NURSE, Hospital, VISITOR, user_id};
+use crate::hospital::{APPROVER, CHARGE_NURSE, GUIDE, Hospital, VISITOR, user_id};
 use crate::secrets;
 use crate::servers::Servers;
+use crate::tour::TOUR;
 
 pub(crate) async fn create(servers: &Servers) -> Result<Hospital> {
     let content = content::load()?;
@@ -35,18 +36,24 @@ pub(crate) async fn create(servers: &Servers) -> Result<Hospital> {
     // The visitor's account signs in once, so that she finds chats instead of invitations.
     let visitor = people::sign_in(&guide, VISITOR, &derivation.await??).await?;
     let rooms = rooms::Rooms { guide: &guide, visitor: &visitor, staff: &staff };
+    let tour_room = rooms.create_direct(GUIDE).await?;
     let nurse_room = rooms.create_direct(CHARGE_NURSE).await?;
     let approver_room = rooms.create_direct(APPROVER).await?;
-    let direct = json!({ user_id(CHARGE_NURSE): [nurse_room], user_id(APPROVER): [approver_room] });
-    visitor.put(format!("{MATRIX}/user/{}/account_data/m.direct", user_id(VISITOR)), &direct).await?;
+
+    let account_data = format!("{MATRIX}/user/{}/account_data", user_id(VISITOR));
+    let direct = json!({
+        user_id(GUIDE): [tour_room], user_id(CHARGE_NURSE): [nurse_room], user_id(APPROVER): [approver_room],
+    });
+    visitor.put(format!("{account_data}/m.direct"), &direct).await?;
+    visitor.put(format!("{account_data}/{TOUR}"), &json!({ "room": tour_room })).await?;
 
     for room in &content.rooms {
         rooms.create_for_groups(room, &groups).await?;
     }
-    let tour_room = rooms.create_tour().await?;
+    let unread_room = rooms.create_for_groups(&content.unread_room, &groups).await?;
     visitor.post(format!("{MATRIX}/logout"), &json!({})).await?;
 
     // Without a folder, the backups would go to /mnt/alphorn-backup, where those of a real server may be.
     servers.run(&["backup", "start", "backups"], "").await?;
-    Ok(Hospital { staff, guide, password, tour_room, nurse_room, approver_room })
+    Ok(Hospital { staff, guide, password, tour_room, unread_room, nurse_room, approver_room })
 }

@@ -24,20 +24,20 @@ const SHORT_SYNC_TIMEOUT: Duration = Duration::from_secs(1);
 const SHORT_SYNCS: u32 = 10;
 const TYPING_TIME: Duration = Duration::from_secs(1);
 const MESSAGES_MAX: usize = 100;
-const REPLIES: [&str; 4] = [
-    "Hello Marie. All is calm here, and bed 12 on Ward 4B is free from 14:30.",
+/// The charge nurse's first reply.
+const GREETING: &str = "Hello Marie. All is calm here, and bed 12 on Ward 4B is free from 14:30.";
+const REPLIES: [&str; 3] = [
+    "I am simulated and know only a few sentences, but your message has arrived.",
     "Thank you, I will look at it straight away.",
     "Noted. I will pass it on at the handover.",
-    "I am simulated and know only a few sentences, but your message has arrived.",
 ];
 
 /// What the staff have noticed and done. The tour follows it.
 #[derive(Default)]
 pub(crate) struct Activity {
     pub(crate) replies: Cell<usize>,
+    pub(crate) has_greeted: Cell<bool>,
     pub(crate) has_approved: Cell<bool>,
-    /// What the visitor has written to the guide, and he has not handled yet.
-    pub(crate) tour_messages: RefCell<VecDeque<String>>,
     /// The ids of the latest messages that somebody has taken on.
     claimed: RefCell<VecDeque<String>>,
 }
@@ -161,20 +161,16 @@ impl ChatClient<'_> {
             return Ok(());
         }
 
-        if room == self.hospital.tour_room {
-            let mut messages = self.activity.tour_messages.borrow_mut();
-            messages.push_back(event["content"]["body"].as_str().unwrap_or_default().to_owned());
-            messages.truncate(MESSAGES_MAX);
-            return Ok(());
-        }
-
         sleep(TYPING_TIME).await;
-        let reply = REPLIES[self.activity.replies.get() % REPLIES.len()];
+        let greets = room == self.hospital.nurse_room && !self.activity.has_greeted.get();
+        let reply = if greets { GREETING } else { REPLIES[self.activity.replies.get() % REPLIES.len()] };
         if is_encrypted {
             self.person.device.say(room, &user_id(VISITOR), reply).await?;
         } else {
             self.person.api.say(room, reply).await?;
         }
+
+        self.activity.has_greeted.update(|has_greeted| has_greeted || greets);
         self.activity.replies.update(|count| count + 1);
         Ok(())
     }

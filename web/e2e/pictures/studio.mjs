@@ -37,6 +37,10 @@ export class Studio {
         };
         const prepare = (context) => context.on("request", noteToken);
         this.page = await this.demo.signIn(this.browser, { ...APPEARANCE, prepare });
+
+        // Its bar would be on every picture.
+        await this.api("PUT", `${MATRIX}/user/${userId("marie")}/account_data/io.alphorn.tour`, {});
+        await this.page.waitForSelector(".tour", { state: "detached" });
     }
 
     async close() {

@@ -6,16 +6,22 @@ import { dirname, join } from "node:path";
 import { Demo } from "../demo.mjs";
 import { freePort, program, run, say, until } from "../harness.mjs";
 import { look } from "../look.mjs";
+import { expect } from "../signs.mjs";
+import { accessible } from "./accessibility.mjs";
 
 /** @typedef {import("playwright-core").Page} Page */
 
-const LAPTOP = { width: 1366, height: 768 };
+const LAPTOP = { width: 1280, height: 768 };
 const PHONE = { width: 390, height: 844 };
+/** How much of the screen's height a step may take. */
+const BAR_SHARE_MAX = 0.25;
 
 const press = (page, name) => page.getByRole("button", { name }).last().click();
 const open = (page, name) => page.getByRole("link", { name }).first().click();
 const openMenu = (page, name) => open(page.locator(".rail, .tabs"), name);
-const message = (page, text) => page.locator(".msg", { hasText: text }).last().waitFor();
+const message = (page, text) => page.locator(".msg", { hasText: text }).last();
+const followLink = (page) => page.locator(".tour a").click();
+const goOn = (page) => page.locator(".tour button").click();
 const isDown = (url) =>
     fetch(url).then(
         () => false,
@@ -27,78 +33,137 @@ const findNats = () =>
         .toString()
         .trim();
 
-/** @type {(page: Page, text: string) => Promise<void>} */
-async function returnToTour(page, text) {
-    await openMenu(page, "Chats");
-    await page.locator(".side").getByText("Tour", { exact: true }).click();
-    await message(page, text);
+/**
+ * Waits for a step, or for its result. The scenes choose what it names, so they work in any language.
+ * @returns {Promise<string[]>} The labels in its text.
+ */
+async function read(page, title, { isDone = false } = {}) {
+    const bar = page.locator(".tour", { hasText: title, has: page.locator(isDone ? ".btn.pri" : ".btn:not(.pri)") });
+    await expect(bar).toBeInViewport({ ratio: 1 });
+    await look(page, `demo-${page.viewportSize().width}-${title.source.match(/\w+/)}${isDone ? "-done" : ""}`);
+
+    assert.ok((await bar.boundingBox()).height < page.viewportSize().height * BAR_SHARE_MAX);
+    return bar.locator("b").allInnerTexts();
+}
+
+/** On a phone, a chat hides the list and the main menu. */
+async function leaveChat(page) {
+    if (page.viewportSize().width === PHONE.width) await page.goBack();
+}
+
+/** @param {Page} page */
+async function catchUp(page) {
+    const [nextMention, mentions] = await read(page, /1 \w+ [67]/);
+    await followLink(page);
+    await expect(page.locator(".day.new")).toBeInViewport();
+    await expect(message(page, "A bus has skidded")).toBeInViewport();
+    await expect(message(page, "a second nurse")).not.toBeInViewport();
+    await look(page, `demo-${page.viewportSize().width}-unread`);
+
+    await press(page, nextMention);
+    await expect(message(page, "a second nurse")).toBeInViewport();
+
+    await leaveChat(page);
+    await press(page.locator(".chips"), mentions);
+    await expect(page.locator(".rrow.mention")).toHaveCount(2);
+    await page.locator(".rrow.mention", { hasText: "Beat" }).click();
+    await expect(message(page, "emergency generator")).toBeInViewport();
+    await leaveChat(page);
 }
 
 /** @param {Page} page */
 async function chat(page) {
-    await open(page.locator(".msg"), "Write to Nadia");
+    await read(page, /2 \w+ [67]/);
+    await followLink(page);
     await page.getByRole("heading", { name: "Nadia Frei (simulated)" }).first().waitFor();
     await say(page, "How are things?");
-    await message(page, "All is calm here");
-    await look(page, "demo-chat");
+    await message(page, "All is calm here").waitFor();
+    await read(page, /2 \w+ [67]/, { isDone: true });
+    await leaveChat(page);
 }
 
 /** @param {Page} page */
 async function evacuate(page) {
-    await openMenu(page, "Alerts");
-    await open(page, "New alert");
-    await open(page, "Evacuate Ward 4B");
-    await look(page, "demo-new-alert");
+    const [alerts, newAlert, template] = await read(page, /3 \w+ 6/);
+    await openMenu(page, alerts);
+    await open(page, newAlert);
+    await open(page, template);
     await page.locator(".al-hold:enabled").press("Enter");
-    await press(page.getByRole("dialog"), "Alert 12 people");
+    await press(page.getByRole("dialog"), / 12 /);
 
-    const call = page.getByRole("alertdialog", { name: "Help needed" });
+    const [answer] = await read(page, /3 \w+ 6/, { isDone: true });
+    const call = page.getByRole("alertdialog");
     await call.getByText("Room 412").waitFor();
-    await press(call, "I'll handle it");
+    await press(call, answer);
+}
 
-    await page.getByText("Missing: 1 of 12").first().waitFor();
+/** @param {Page} page */
+async function giveAllClear(page) {
+    const [, , end] = await read(page, /4 \w+ 6/);
+    await page.getByRole("heading", { name: "Evacuate Ward 4B" }).first().waitFor();
+    await page
+        .getByText(/: 1 \w+ 12/)
+        .first()
+        .waitFor();
     await page.locator(".al-recipients tr", { hasText: "Tomasz Nowak (simulated)" }).waitFor();
-    await look(page, "demo-board");
-    await press(page, "End alert");
-    await press(page.getByRole("dialog"), "End alert");
-    await page.getByText(/^Live, /).waitFor({ state: "detached" });
+    await press(page, end);
+    await press(page.getByRole("dialog"), end);
+    await read(page, /4 \w+ 6/, { isDone: true });
 }
 
 /** @param {Page} page */
 async function getApproval(page) {
-    await open(page.locator(".msg"), "Ask Elif for approval");
-    await page.getByLabel("Subject").fill("Reopen Ward 4B");
-    await press(page, "Sign and send");
+    const [sign] = await read(page, /5 \w+ 6/);
+    await followLink(page);
+    await page.getByLabel(/^(Subject|Objet)/).fill("Reopen Ward 4B");
+    await press(page, sign);
 
-    const [proof] = await Promise.all([page.waitForEvent("download"), press(page, "Export proof")]);
+    const [exportProof] = await read(page, /5 \w+ 6/, { isDone: true });
+    const [proof] = await Promise.all([page.waitForEvent("download"), press(page, exportProof)]);
     assert.match(await run(program(), ["approvals", "verify", await proof.path(), "--everyday"]), /@elif:/);
-    await look(page, "demo-approval");
 }
 
 /** @param {Page} page */
 async function rehearse(page) {
-    await openMenu(page, "Admin");
-    await press(page, "Rehearse an outage");
-    await press(page.getByRole("dialog"), "Send");
-    await press(page, "Received");
+    const [, , start, send] = await read(page, /6 \w+ 6/);
+    await followLink(page);
+    await press(page, start);
+    await press(page.getByRole("dialog"), send);
+    await press(page, /Received|Bien reçu/);
 
+    const [missed] = await read(page, /6 \w+ 6/, { isDone: true });
     const result = page.locator('[data-line="rehearsal/offline"]');
-    await result.getByText("22 of 24").first().waitFor();
-    await result.getByText("Not reached, and why").click();
+    await result
+        .getByText(/22 \w+ 24/)
+        .first()
+        .waitFor();
+    await result.getByText(missed).click();
     await result.getByText("Tomasz Nowak").waitFor();
     assert.equal(await page.getByText("Connection refused").count(), 0);
-    await look(page, "demo-ready");
 }
 
 /** @param {Page} page */
 async function takeOverFridge(page) {
-    await openMenu(page, "Alerts");
-    await open(page, "Problems");
+    const [alerts, problems, takeOver, ...others] = await read(page, /That was the tour|La visite est terminée/);
+    await expect(page.locator(".tour")).toContainText("NATS");
+    await openMenu(page, alerts);
+    for (const name of others) await page.getByRole("link", { name }).first().waitFor();
+    await open(page, problems);
+
+    const fridge = page.locator(".al-problem", { hasText: "Fridge of Ward 4B" });
     await page.getByText("I have moved the insulin").waitFor();
-    await page.locator(".al-problem", { hasText: "Fridge of Ward 4B" }).getByText("Taken by Nadia").waitFor();
-    await look(page, "demo-handover");
-    await press(page, "Take over");
-    await page.locator(".al-problem", { hasText: "Fridge of Ward 4B" }).getByText("Taken by Marie").waitFor();
+    await fridge.getByText(/(Taken by|Pris en charge par) Nadia/).waitFor();
+    await press(page, takeOver);
+    await fridge.getByText(/(Taken by|Pris en charge par) Marie/).waitFor();
+}
+
+/** A dialog at the start would block these scenes. */
+async function followTour(page) {
+    for (const scene of [catchUp, chat, evacuate, giveAllClear, getApproval, rehearse, takeOverFridge]) {
+        await scene(page);
+        await goOn(page);
+    }
+    await expect(page.locator(".tour")).toHaveCount(0);
 }
 
 /** @type {(demo: Demo, authorization: string) => Promise<void>} */
@@ -122,22 +187,9 @@ async function tryToConnectDevices(demo, authorization) {
 async function tour({ server: demo, browser }) {
     const page = await demo.signIn(browser, { ...LAPTOP, guide: true });
     const sync = page.waitForRequest(/\/sync/);
-    await page.getByRole("dialog").waitFor();
-    await look(page, "demo-first");
-    await page.getByRole("dialog").press("Escape");
-    await look(page, "demo-welcome");
-
-    await chat(page);
-    await returnToTour(page, "Step 2 of 5");
-    await evacuate(page);
-    await returnToTour(page, "Step 4 of 5");
-    await getApproval(page);
-    await returnToTour(page, "Step 5 of 5");
-    await rehearse(page);
-    await returnToTour(page, "That was the tour");
-    await message(page, "That needs a NATS server");
-    await look(page, "demo-end");
-    await takeOverFridge(page);
+    await expect(page.locator(".tour")).toContainText("Step 1 of 6");
+    await accessible(page, "the tour");
+    await followTour(page);
 
     await tryToConnectDevices(demo, (await sync).headers().authorization);
     await assert.rejects(run(program(), ["demo", "--data-dir", demo.folder]), /leave out --data-dir/);
@@ -148,23 +200,41 @@ async function tour({ server: demo, browser }) {
     assert.ok(await isDown(demo.url));
 }
 
+async function inFrench({ server: demo, browser }) {
+    const page = await demo.signIn(browser, { ...PHONE, language: "it-CH", guide: true });
+    await expect(page.locator(".tour")).toContainText("Passo 1 di 6");
+
+    await page.locator('.tabs a[href="/settings"]').click();
+    await page.locator('a[href="/settings/appearance"]').click();
+    await page.getByRole("radio", { name: "Français" }).click();
+    await expect(page.locator(".tour")).toContainText(/Étape 1 sur 6.*Mention suivante/);
+
+    await openMenu(page, "Discussions");
+    await followTour(page);
+    assert.doesNotMatch(demo.log, /warning/);
+}
+
 async function failover({ server: demo, browser }) {
-    const page = await demo.signIn(browser, PHONE);
-    await look(page, "demo-phone-welcome");
-    for (const step of [2, 3, 4, 5, 6]) {
-        await say(page, "Next");
-        await message(page, `Step ${step} of 6`);
+    const page = await demo.signIn(browser, { ...PHONE, language: "de-CH" });
+    await read(page, /1 von 7/);
+    await goOn(page);
+    await chat(page);
+    for (const step of [3, 4, 5, 6, 7]) {
+        await goOn(page);
+        await read(page, new RegExp(`${step} von 7`));
     }
 
-    await say(page, "stop");
-    await until("node 1 is down", () => isDown(demo.url));
+    await press(page, "Server A stoppen");
+    await until("server A is down", () => isDown(demo.url));
+    await page.getByText("Server A ist offline").first().waitFor();
+    await read(page, /ausgefallen/);
+    await followLink(page);
     await say(page, "Is anybody there?");
-    await message(page, "Your message has arrived without node 1");
-    await look(page, "demo-phone-failover");
+    await read(page, /ohne Server A angekommen/, { isDone: true });
 
-    await say(page, "start");
-    await message(page, "That was the tour");
-    await until("node 1 is back", async () => (await fetch(`${demo.url}/ready`)).ok);
+    await press(page, "Server A starten");
+    await read(page, /Rundgang/);
+    await until("server A is back", async () => (await fetch(`${demo.url}/ready`)).ok);
     assert.doesNotMatch(demo.log, /warning/);
 
     await demo.stop("SIGKILL");
@@ -173,11 +243,12 @@ async function failover({ server: demo, browser }) {
 }
 
 export const tests = {
-    "the tour leads from a chat to an outage rehearsal": Object.assign(tour, {
+    "the tour leads from unread messages to an outage rehearsal": Object.assign(tour, {
         // A server that inherited this variable would not start.
         start: () => Demo.start({ env: { ALPHORN_DATA_DIR: "/dev/null/real-data" } }),
     }),
-    "the visitor stops one of three nodes and goes on writing": Object.assign(failover, {
+    "on a phone, the steps follow a change of language": Object.assign(inFrench, { start: () => Demo.start() }),
+    "the visitor stops one of three servers and goes on writing": Object.assign(failover, {
         start: () => Demo.start({ nats: findNats() }),
     }),
 };

@@ -12,6 +12,7 @@ pub(super) struct Content {
     pub(super) signals: Vec<(String, String)>,
     pub(super) settings: Value,
     pub(super) rooms: Vec<Room>,
+    pub(super) unread_room: Room,
     pub(super) folder: Value,
     pub(super) templates: Value,
 }
@@ -37,6 +38,9 @@ pub(super) struct Room {
     pub(super) groups: Vec<String>,
     /// Usernames and texts.
     pub(super) messages: Vec<(String, String)>,
+    /// How many of them the visitor has read.
+    #[serde(default)]
+    pub(super) read: usize,
 }
 
 pub(super) fn load() -> anyhow::Result<Content> {

@@ -1,5 +1,7 @@
 //! The visitor's chats. Those with a history are unencrypted, because she has no keys before her first sign-in.
 
+use std::collections::BTreeSet;
+
 use anyhow::{Context as _, Result};
 use serde_json::{Value, json};
 
@@ -7,6 +9,9 @@ use super::content::Room;
 use crate::api::{ADMIN, Api, MATRIX, escape, string};
 use crate::device::MEGOLM;
 use crate::hospital::{Person, VISITOR, user_id};
+
+/// A text that begins with this mentions the visitor.
+const MENTION: &str = "@Marie";
 
 pub(super) struct Rooms<'a> {
     pub(super) guide: &'a Api,
@@ -22,20 +27,7 @@ impl Rooms<'_> {
         self.create(self.api_of(username)?, options).await
     }
 
-    /// As a favourite, the tour stays at the top of the list.
-    pub(super) async fn create_tour(&self) -> Result<String> {
-        let room = self
-            .create(
-                self.guide,
-                json!({ "name": "Tour", "room_alias_name": "tour", "topic": "A short tour of Alphorn" }),
-            )
-            .await?;
-        let tag = format!("{MATRIX}/user/{}/rooms/{}/tags/m.favourite", user_id(VISITOR), escape(&room));
-        self.visitor.put(tag, &json!({})).await?;
-        Ok(room)
-    }
-
-    pub(super) async fn create_for_groups(&self, room: &Room, groups: &Value) -> Result<()> {
+    pub(super) async fn create_for_groups(&self, room: &Room, groups: &Value) -> Result<String> {
         let options = json!({ "name": room.name, "topic": room.topic, "preset": "public_chat" });
         let id = self.create(self.guide, options).await?;
         for name in &room.groups {
@@ -44,13 +36,19 @@ impl Rooms<'_> {
         }
 
         // The server adds the members of groups in the background, which the authors do not wait for.
-        for (username, _) in &room.messages {
+        let authors: BTreeSet<&String> = room.messages.iter().map(|(username, _)| username).collect();
+        for username in authors {
             self.api_of(username)?.join(&id).await?;
         }
-        for (username, text) in &room.messages {
-            self.api_of(username)?.say(&id, text).await?;
+
+        for ((username, text), number) in room.messages.iter().zip(1..) {
+            let sent = self.api_of(username)?.send_event(&id, "m.room.message", &message(text)).await?;
+            if room.read == number {
+                let marks = json!({ "m.fully_read": sent["event_id"], "m.read": sent["event_id"] });
+                self.visitor.post(format!("{MATRIX}/rooms/{}/read_markers", escape(&id)), &marks).await?;
+            }
         }
-        Ok(())
+        Ok(id)
     }
 
     async fn create(&self, creator: &Api, mut options: Value) -> Result<String> {
@@ -66,4 +64,15 @@ impl Rooms<'_> {
         let person = self.staff.iter().find(|person| person.username == username);
         Ok(&person.with_context(|| format!("{username} is not among the staff"))?.api)
     }
+}
+
+fn message(text: &str) -> Value {
+    let Some(rest) = text.strip_prefix(MENTION) else { return json!({ "msgtype": "m.text", "body": text }) };
+
+    let visitor = user_id(VISITOR);
+    json!({
+        "msgtype": "m.text", "body": text, "m.mentions": { "user_ids": [visitor] },
+        "format": "org.matrix.custom.html",
+        "formatted_body": format!(r#"<a href="https://matrix.to/#/{visitor}">{MENTION}</a>{rest}"#),
+    })
 }
