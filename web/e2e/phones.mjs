@@ -32,7 +32,7 @@ export async function enterDigits(page, digits) {
     await page.keyboard.press("Enter");
 }
 
-/** On the page "Add my phone". */
+/** With "Add my phone" open. */
 export async function addApp(server, page, person) {
     await press(page, "In the Element X app");
     const scan = (await photograph(page)).toString("base64");

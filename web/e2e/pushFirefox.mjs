@@ -70,7 +70,7 @@ try {
     await firefox.waitForSelector('.msg:has-text("The page has seen this key.")');
 
     await firefox.evaluate(() => {
-        history.pushState(null, "", "/settings/ring");
+        history.pushState(null, "", "/settings/notifications");
         dispatchEvent(new PopStateEvent("popstate"));
     });
     await firefox.click('.settings [role="switch"]');

@@ -27,6 +27,7 @@ const PLACES = [
     ["explore", "/chats/explore", ".explore"],
     ["search", "/chats/search", ".search-field"],
     ["people", "/people", ".people-scroll .prow, .empty"],
+    ["alerts", "/alerts/inbox", ".al-main"],
     ["help", "/help", ".help-page"],
     ...["profile", "appearance", "notifications", "security", "account"].map((one) => [
         `settings-${one}`,
@@ -40,6 +41,8 @@ const PLACES = [
         "rooms",
         "reports",
         "media",
+        "alert-roles",
+        "channels",
         "continuity",
         "storage",
         "nodes",

@@ -25,6 +25,7 @@ const IN_CI = [
     "add-phone.mjs the account page",
     "addresses.mjs",
     "admin-acts.mjs members of a closed room",
+    "admin.mjs each person sees",
     "admin.mjs other users see no link",
     "announcements.mjs readers of announcements",
     "archive.mjs",

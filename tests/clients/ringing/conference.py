@@ -297,7 +297,7 @@ def forms(clinic: Clinic) -> None:
     admin = Browser(clinic.folder, "admin")
 
     def set_lines(count: int) -> None:
-        admin.step("opens", "/alerts/phone-system")
+        admin.step("opens", "/admin/phone-system")
         admin.step("fills", "Lines for conferences", str(count))
         admin.step("fills", "Dial-in number", OWN_NUMBER if count else "")
         admin.step("looks", "phone-system")

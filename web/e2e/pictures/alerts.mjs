@@ -106,7 +106,7 @@ export async function rosterPreview(studio) {
 
 /** @type {Scene} */
 export async function sourceInbox(studio) {
-    await studio.go("/alerts/integrations", "text=Building monitoring");
+    await studio.go("/admin/integrations", "text=Building monitoring");
     const dialog = await studio.openDialog("Inbox");
     await dialog.getByRole("article").first().waitFor();
     return dialog;

@@ -103,7 +103,7 @@ export async function signIn(studio) {
 
 /** @type {Scene} */
 export async function addPhone(studio) {
-    await studio.go("/settings/phone", 'button:has-text("Element X")');
+    await studio.go("/settings/notifications/phone", 'button:has-text("Element X")');
 
     // The warning is about the demo's loopback address, which the picture replaces.
     await studio.page.locator(".field-error", { hasText: "public_base_url" }).evaluate((warning) => {

@@ -35,7 +35,7 @@ export const tests = {
         await phone.getByText(anna.id).waitFor();
         await press(phone, "That’s my account");
         await desk.getByText("Your phone is signed in and verified").waitFor();
-        await phone.getByRole("heading", { name: "Does this device ring?" }).waitFor();
+        await phone.getByRole("heading", { name: "How I am reached" }).waitFor();
         await look(desk, "phone-added");
         await look(phone, "phone-ring");
 

@@ -1,6 +1,6 @@
 // The administration: people, audit log, operation.
 import assert from "node:assert/strict";
-import { consoleErrors, offlineReady, say, signIn, until } from "../harness.mjs";
+import { consoleErrors, offlineReady, program, run, say, signIn, until } from "../harness.mjs";
 import { accessible } from "./accessibility.mjs";
 import { look, lookAtBothWidths } from "../look.mjs";
 import { expect, settled } from "../signs.mjs";
@@ -10,8 +10,11 @@ import { prepared } from "../prepared.mjs";
 const ENTRIES = {
     People: ["Invitations", "Groups", "Unreachable people", "Directory", "Move in"],
     "Rooms and spaces": ["Reports", "Files"],
+    Alerts: ["Roles", "Places", "Integrations", "Official warnings"],
+    Channels: ["Phone system"],
+    Backups: ["Failover drills"],
     System: ["Operation", "Storage", "Calls", "Nodes", "Sites"],
-    Compliance: ["Audit log", "Records"],
+    Compliance: ["Audit log", "Compliance roles", "Records"],
     Settings: ["Webhooks and bots", "Bridges"],
 };
 
@@ -32,7 +35,13 @@ export async function section(page, name) {
             await page.getByRole("menuitem", { name }).click();
         }
     }
-    await page.waitForSelector(name === "Records" ? ".al-main h1" : `.adm-main h1:has-text("${name}")`);
+    await page.waitForSelector(name === "Records" ? ".al-main h1" : `:is(.adm-main, .al-main) h1:has-text("${name}")`);
+}
+
+/** The same from anywhere, in a wide window. */
+export async function adminPage(page, name) {
+    await page.click('.rail a:has-text("Admin")');
+    await section(page, name);
 }
 
 /** The tabs of the open entry. */
@@ -65,6 +74,8 @@ export const tests = {
             "Readiness",
             "People",
             "Rooms and spaces",
+            "Alerts",
+            "Channels",
             "Backups",
             "System",
             "Compliance",
@@ -298,6 +309,57 @@ export const tests = {
         await a.waitForSelector('.tbl tr:has(.b:text-is("Deleted files in a room"))');
         await a.waitForSelector('.tbl tr:has(.b:text-is("Deleted the content of a room"))');
         await a.waitForSelector('.tbl tr:has(.b:text-is("Resolved a report"))');
+    },
+
+    "each person sees the pages of her job, and finds those that have moved": async ({ server, browser }) => {
+        const [root, mirjam, nina] = await Promise.all(
+            ["root", "mirjam", "nina"].map((name) => server.person(name, { admin: name === "root" })),
+        );
+        const alphorn = (...words) => run(program(), ["--data-dir", `${server.folder}/data`, ...words]);
+        await alphorn("alert", "roles", "mirjam", "--officer");
+        const enter = async (person) => {
+            const page = await browser.visit(server);
+            await signIn(page, person);
+            await page.click('.rail a:has-text("Alerts")');
+            await page.waitForSelector(".al-main");
+            await settled(server, page);
+            return page;
+        };
+
+        const nurse = await enter(nina);
+        await expect(nurse.locator(".side .nav a")).toHaveText(["My alerts", "Emergency folder"]);
+        await expect(nurse.locator(".rail > a", { hasText: /Admin|Approvals|Records/ })).toHaveCount(0);
+        await nurse.goto(`${server.url}/alerts/contact`);
+        await nurse.waitForURL("**/settings/notifications");
+        await nurse.close();
+
+        const officer = await enter(mirjam);
+        await adminPage(officer, "Roles");
+        await expect(officer.locator(".adm-nav a")).toHaveText(["Alerts", "Channels", "Manual"]);
+        await officer.getByRole("searchbox").fill("password");
+        await officer.getByText("Nothing found").waitFor();
+        await officer.close();
+
+        const a = await enter(root);
+        await expect(a.locator(".rail > a", { hasText: "Approvals" })).toHaveCount(0);
+        await a.goto(`${server.url}/alerts/phone-system`);
+        await a.waitForURL("**/admin/phone-system");
+        await a.getByLabel("SIP user").waitFor();
+        await section(a, "Backups");
+        await settled(server, a);
+        await expect(a.getByText("Failover drills")).toHaveCount(0);
+
+        const search = a.locator(".adm-nav").getByRole("searchbox");
+        await search.fill("rota");
+        await search.press("Enter");
+        await a.getByText("Planners create rotas").waitFor();
+        await a.goBack();
+        await search.fill("hotline");
+        await lookAtBothWidths(a, "admin-search");
+        await accessible(a, "admin-search");
+        await search.press("ArrowDown");
+        await a.keyboard.press("Enter");
+        await expect(a.locator('input[name="support"]')).toBeFocused();
     },
 
     "other users see no link to the administration and get no data": async ({ server, browser }) => {

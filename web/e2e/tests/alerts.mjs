@@ -6,6 +6,7 @@ import { json } from "node:stream/consumers";
 import { consoleErrors, signIn, until } from "../harness.mjs";
 import { look, lookAtBothWidths } from "../look.mjs";
 import { letTimePass, settled } from "../signs.mjs";
+import { adminPage } from "./admin.mjs";
 
 const PHONE = { width: 360, height: 740 };
 const DESKTOP = { width: 1366, height: 768 };
@@ -71,11 +72,11 @@ async function prepare(server) {
 }
 
 async function createTemplate(desk) {
-    await open(desk, "Alerts");
-    await open(desk, "Roles");
+    await adminPage(desk, "Roles");
     await look(desk, "alerts-roles");
     await button(desk, "Confirm").click();
     await button(desk, "Confirm").waitFor({ state: "detached" });
+    await open(desk, "Alerts");
     await open(desk, "Templates");
     await open(desk, "Code team");
     await button(desk.getByRole("group", { name: "To whom" }), "Add recipients").click();
@@ -243,12 +244,9 @@ async function scene({ server, browser }) {
     assert.equal(await desk.getByRole("link", { name: "Failover drills" }).count(), 0);
     await sendToSelf(api, desk, mirjam);
 
-    // The chat of the alert service does not call critical alerts urgent, and nobody would pick up a call there.
-    await phone.getByRole("link", { name: /Lift 2/ }).click();
-    await phone.locator('.msg:has-text("CRITICAL")').first().waitFor();
-    await look(phone, "alerts-chat");
-    assert.equal(await phone.locator(".msg").getByText("Dringend", { exact: true }).count(), 0);
-    assert.equal(await phone.getByRole("button", { name: "Anrufen" }).count(), 0);
+    // The messages of the alert service are not repeated as a chat.
+    await settled(server, phone);
+    assert.equal(await phone.getByRole("link", { name: /Lift 2/ }).count(), 0);
     assert.deepEqual([...consoleErrors(desk), ...consoleErrors(phone)], []);
 }
 

@@ -17,7 +17,7 @@ export const tests = {
         await alphorn("alert", "roles", "ben", "--officer");
         await alphorn("drill", "plan", "--day", "sunday", "--at", "03:10", "--zone", "Europe/Zurich");
         await a.click('.rail a:has-text("Admin")');
-        await section(a, "Backups");
+        await section(a, "Failover drills");
         await a.waitForSelector('.drills:has-text("Every Sunday at 03:10")');
         await a.waitForSelector('.drill-obstacles:has-text("The cluster cannot spare a node")');
         await a.click(`${ROW} button:has-text("Approve")`);
@@ -27,7 +27,7 @@ export const tests = {
 
         const b = await browser.visit(server);
         await signIn(b, ben);
-        await b.click('.rail a:has-text("Alerts")');
+        await b.click('.rail a:has-text("Admin")');
         await b.click('.side a:has-text("Failover drills")');
         await b.click(`${ROW} button:has-text("Approve")`);
         await act(b, "Approve");

@@ -5,6 +5,7 @@ import { inOrganisation, needing, run, say, signIn, until } from "../harness.mjs
 import { look } from "../look.mjs";
 import { saved } from "../signs.mjs";
 import { accessible } from "./accessibility.mjs";
+import { adminPage } from "./admin.mjs";
 
 const PHONE = { width: 390, height: 844 };
 const DESKTOP = { width: 1366, height: 768 };
@@ -136,8 +137,7 @@ async function problem({ server, browser }) {
 
     const desk = await browser.visit(server, DESKTOP);
     await signIn(desk, mirjam);
-    await open(desk, "Alerts");
-    await open(desk, "Integrations");
+    await adminPage(desk, "Integrations");
     await press(desk, "Pause");
     await desk.getByLabel("What is planned?").fill("Defrosting");
     await look(desk, "problem-pause");
@@ -147,10 +147,12 @@ async function problem({ server, browser }) {
     const alerts = [{ status: "firing", labels: { alertname: "Blood fridge is too warm" } }];
     const url = `${server.api}/_alphorn/v1/alerts/sources/fridges/signals?access_token=${token}`;
     await fetch(url, { method: "POST", body: JSON.stringify({ alerts }) });
+    await open(desk, "Alerts");
     await open(desk, "Problems");
     await desk.getByText("Its source is paused.").waitFor();
-    await open(desk, "Integrations");
+    await adminPage(desk, "Integrations");
     await press(desk, "End pause");
+    await open(desk, "Alerts");
     await open(desk, "Problems");
     await press(desk, "I’ll handle it");
     await desk.getByText("Taken by Mirjam Oberholzer").waitFor();

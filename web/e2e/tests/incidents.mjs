@@ -4,6 +4,7 @@ import { verify } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { say, signIn } from "../harness.mjs";
 import { look } from "../look.mjs";
+import { adminPage } from "./admin.mjs";
 
 const ALERTS = "/../../v1/alerts";
 const WARNING = new URL("../../../tests/capabilities/handle_incidents/warning.xml", import.meta.url);
@@ -112,7 +113,7 @@ async function warningAsCheckIn(desk, phone) {
     await desk.getByRole("checkbox", { name: "Check-in" }).check();
     await Promise.all([desk.waitForResponse(/templates\/weather/), press(desk, "Save")]);
     await desk.getByRole("link", { name: "Weather" }).waitFor();
-    await open(desk, "Official warnings");
+    await adminPage(desk, "Official warnings");
     await press(desk, "New source");
     await field(desk, "Name").fill("Weather office");
     await submit(desk, "Save");
@@ -121,6 +122,8 @@ async function warningAsCheckIn(desk, phone) {
         method: "POST",
         body: Buffer.from(xml.replaceAll("NAME", "tonight"), "latin1"),
     });
+    await open(desk, /^Alerts/);
+    await open(desk.locator(".al > .side"), "Official warnings");
     await desk.getByRole("group", { name: "Storm tonight" }).waitFor();
     await desk.getByRole("link", { name: "Warnings wait for a decision" }).waitFor();
     await look(desk, "warnings");

@@ -66,6 +66,7 @@ export const tests = {
 
         await a.evaluate(() => history.pushState(null, "", "/settings/notifications"));
         await a.evaluate(() => dispatchEvent(new PopStateEvent("popstate")));
+        await a.click('summary:has-text("Do not disturb")');
         await a.click('button:has-text("For 1 hour")');
         await a.waitForSelector("text=Do not disturb is on.");
         await a.evaluate(() => {
@@ -102,11 +103,13 @@ export const tests = {
         await a.evaluate(() => history.pushState(null, "", "/settings/notifications"));
         await a.evaluate(() => dispatchEvent(new PopStateEvent("popstate")));
 
+        await a.click('summary:has-text("keywords")');
         await a.fill('input[name="keyword"]', "fridge");
         await a.click('button:has-text("Add")');
         await a.waitForSelector('.chip:has-text("fridge")');
         await a.click('label:has-text("All messages in rooms")');
         await a.reload();
+        await a.click('summary:has-text("keywords")');
         await a.waitForSelector('.chip:has-text("fridge")');
         await until("the choice is kept", () =>
             a.locator('.switch-row:has-text("All messages in rooms") input:not(:checked)').count(),

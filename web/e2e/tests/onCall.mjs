@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { writeXlsx } from "hucre";
 import { signIn } from "../harness.mjs";
 import { look } from "../look.mjs";
+import { adminPage } from "./admin.mjs";
 
 const PHONE = { width: 360, height: 740 };
 const DESKTOP = { width: 1366, height: 768 };
@@ -93,7 +94,7 @@ async function scene({ server, browser }) {
         steps,
         lifetime_seconds: 3_600,
     });
-    await open(desk, "Integrations");
+    await adminPage(desk, "Integrations");
     await press(desk, "New source");
     await field(desk, "Name").fill("Monitoring");
     await field(desk, "System").selectOption("json");
@@ -121,6 +122,7 @@ async function scene({ server, browser }) {
     await desk.setViewportSize(PHONE);
     await look(desk, "oncall-phone-integrations");
     await desk.setViewportSize(DESKTOP);
+    await open(desk, "Alerts");
     await open(desk, "Monitoring: Disk full");
     await press(desk, "All signals");
     await desk.getByRole("dialog").getByText("Disk full").waitFor();

@@ -12,7 +12,7 @@ async function scene(world) {
     const { a } = await administrator(world);
     const otto = await server.person("otto", { shown: "Otto Frei" });
     await a.click('.rail a:has-text("Admin")');
-    await section(a, "Records");
+    await section(a, "Compliance roles");
     await a.getByRole("button", { name: "Assign roles" }).click();
     await a.locator(`[role="option"][data-person="${otto.id}"]`).click();
     await a.getByRole("dialog").getByLabel("Operator").check();
@@ -35,6 +35,8 @@ async function scene(world) {
     assert.equal(await o.locator('.adm-main a[href*="media"]').count(), 0);
     await section(o, "Backups");
     await o.waitForSelector(".backup-card");
+    // A single server without a plan has no link to its drills.
+    await o.goto(`${server.url}/admin/drills`);
     await o.click(`${DRILL} button:has-text("Approve")`);
     await act(o, "Approve");
     await o.waitForSelector(`${DRILL}:has-text("1 of 2 approvals")`);

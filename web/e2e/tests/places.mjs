@@ -48,7 +48,8 @@ async function dialogs(page) {
     await page.click('.pane .prow:has-text("Beat")');
     await page.waitForSelector(".person-head");
     await inBoth(page, "person");
-    await page.click('.dlg button:has-text("Report")');
+    await page.getByRole("dialog").getByRole("button", { name: "More" }).click();
+    await page.getByRole("menuitem", { name: "Report" }).click();
     await page.waitForSelector(".dlg textarea");
     await inBoth(page, "report");
     await page.keyboard.press("Escape");

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { signIn } from "../harness.mjs";
 import { look } from "../look.mjs";
+import { adminPage } from "./admin.mjs";
 
 export const tests = {
     "an administrator pairs a computer, adds a place and learns why a phone system fails": async ({
@@ -35,7 +36,7 @@ export const tests = {
         await page.getByText("PC.4B", { exact: true }).waitFor();
         await connect("secret");
 
-        await page.getByRole("link", { name: "Places" }).click();
+        await adminPage(page, "Places");
         await page.getByRole("button", { name: "Add a place" }).click();
         await page.getByLabel("Name", { exact: true }).fill("Ward 4B, desk");
         await page.getByRole("button", { name: "Save" }).click();
@@ -44,7 +45,7 @@ export const tests = {
         await connect(key);
         await lookTwice("places");
 
-        await page.getByRole("link", { name: "Phone system" }).click();
+        await adminPage(page, "Phone system");
         await page.getByLabel("Address of the phone system").fill("127.0.0.1:1");
         await page.getByLabel("Transport").selectOption("tcp");
         await page.getByLabel("SIP user").fill("4999");

@@ -135,16 +135,20 @@ export const tests = {
         await a.keyboard.press("Escape");
         await details(a);
         await a.click('.pane .prow:has-text("Beat Lüthi")');
-        await a.click('.dlg button:has-text("Ignore")');
+        const choose = async (name) => {
+            await a.getByRole("dialog").getByRole("button", { name: "More" }).click();
+            await a.getByRole("menuitem", { name }).click();
+        };
+        await choose("Ignore");
         await a.waitForSelector('.dlg :text("see their messages")');
         await until(
             "what was shown is hidden",
             async () => (await a.locator('.msg:has-text("Buy this"), .rrow:has-text("Buy this")').count()) === 0,
         );
-        await a.click('.dlg button:has-text("Stop ignoring")');
-        await a.waitForSelector('.dlg button:text-is("Ignore")');
+        await choose("Stop ignoring");
+        await a.waitForSelector('.dlg :text("see their messages")', { state: "detached" });
         await a.waitForSelector('.msg:has-text("Buy this")');
-        await a.click('.dlg button:has-text("Report")');
+        await choose("Report");
         await a.fill(".dlg textarea", "Advertising");
         await look(a, "report");
         await a.click('.dlg footer button:has-text("Send report")');

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { signIn } from "../harness.mjs";
 import { look } from "../look.mjs";
+import { adminPage } from "./admin.mjs";
 
 const ALERTS = "/../../v1/alerts";
 const SCREENS = [
@@ -41,7 +42,7 @@ async function openInbox({ server, browser }) {
 
     const page = await browser.visit(server, SCREENS[1]);
     await signIn(page, mirjam);
-    for (const name of ["Alerts", "Integrations"]) await page.getByRole("link", { name }).first().click();
+    await adminPage(page, "Integrations");
     await press(page, "Inbox");
 
     const url = new URL(`/_alphorn/v1/alerts/sources/plant/signals?access_token=${token}`, page.url());

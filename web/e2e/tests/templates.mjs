@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { signIn } from "../harness.mjs";
 import { lookAtBothWidths } from "../look.mjs";
+import { adminPage } from "./admin.mjs";
 
 const ALERTS = "/../../v1/alerts";
 
@@ -46,7 +47,7 @@ async function reword(page, api) {
 }
 
 async function connectPhones(page, api) {
-    await open(page, "Phone system");
+    await adminPage(page, "Phone system");
     await page.getByLabel("Address of the phone system").fill("127.0.0.1:1");
     await page.getByLabel("Transport").selectOption("tcp");
     await page.getByLabel("SIP user").fill("4999");
@@ -62,7 +63,7 @@ async function connectPhones(page, api) {
     await button(page, "Save").click();
     await page.getByText("Saved, but the test failed").waitFor();
 
-    await open(page, "Places");
+    await adminPage(page, "Places");
     await button(page, "Add a place").click();
     await page.getByLabel("Name", { exact: true }).fill("Lobby");
     await page.getByLabel("Extension or phone number").fill("4444");
@@ -74,7 +75,7 @@ async function connectPhones(page, api) {
     // Saving the form again loses nothing, although it does not know the PIN.
     const { settings } = await api("GET", `${ALERTS}/phone_system`);
     assert.ok(settings.call_back && settings.alarm_numbers[0].has_pin);
-    await open(page, "Phone system");
+    await adminPage(page, "Phone system");
     await lookAtBothWidths(page, "alarm-number", "form .card");
     const saved = page.waitForResponse(
         (response) => response.request().method() === "PUT" && response.url().endsWith("/phone_system"),
@@ -85,6 +86,7 @@ async function connectPhones(page, api) {
 }
 
 async function adjust(page, api) {
+    await open(page, "Alerts");
     await open(page, "New alert");
     await open(page, "IT outage");
     const preview = page.locator(".al-send .al-head");

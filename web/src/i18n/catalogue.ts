@@ -19,6 +19,7 @@ import type adminPush from "./adminPush.en.json";
 import type adminReadiness from "./adminReadiness.en.json";
 import type adminRecovery from "./adminRecovery.en.json";
 import type adminRooms from "./adminRooms.en.json";
+import type adminSearch from "./adminSearch.en.json";
 import type adminSettings from "./adminSettings.en.json";
 import type adminSites from "./adminSites.en.json";
 import type adminTokens from "./adminTokens.en.json";
@@ -95,6 +96,7 @@ export interface Catalogue {
     adminReadiness: typeof adminReadiness;
     adminRecovery: typeof adminRecovery;
     adminRooms: typeof adminRooms;
+    adminSearch: typeof adminSearch;
     adminSettings: typeof adminSettings;
     adminSites: typeof adminSites;
     adminTokens: typeof adminTokens;

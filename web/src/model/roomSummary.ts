@@ -30,7 +30,7 @@ export interface DutyChat {
     isOffDuty: boolean;
 }
 
-export const isHidden = (room: RoomSummary): boolean => !!room.isPhoneCall || !!room.duty?.isOffDuty;
+export const isHidden = (room: RoomSummary): boolean => !!(room.isPhoneCall || room.isAlerts || room.duty?.isOffDuty);
 
 export interface RoomSummary {
     id: string;
@@ -65,6 +65,8 @@ export interface RoomSummary {
     isSpace: boolean;
     /** It only carries a call to a phone, so nobody reads its chat. */
     isPhoneCall?: boolean;
+    /** The room of the alert service, whose messages are under "My alerts". */
+    isAlerts?: boolean;
     duty?: DutyChat;
     /** The room that replaced this one. */
     successor?: string | null;

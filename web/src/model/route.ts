@@ -19,7 +19,7 @@ export type Route =
     | { page: "records"; section?: string }
     | { page: "calls"; test?: true }
     | { page: "people"; user?: string }
-    | { page: "settings"; section?: SettingsSection }
+    | { page: "settings"; section?: SettingsSection; item?: string }
     | { page: "admin"; section?: string; item?: string }
     | { page: "help"; topic?: string }
     | { page: "invite"; token: string }
@@ -63,8 +63,8 @@ export function parseRoute(pathname: string): Route {
         case "people":
             return one ? { page: place, user: one } : { page: place };
         case "records":
-        case "settings":
             return one ? { page: place, section: one } : { page: place };
+        case "settings":
         case "alerts":
         case "approvals":
         case "admin":
@@ -119,8 +119,8 @@ export function formatRoute(route: Route): string {
         case "people":
             return path("people", route.user);
         case "records":
-        case "settings":
             return path(route.page, route.section);
+        case "settings":
         case "alerts":
         case "approvals":
         case "admin":

@@ -1,4 +1,5 @@
 /** The current route. */
+import { movedRoute } from "../model/movedRoutes.ts";
 import { formatRoute, parseRoute, type Route } from "../model/route.ts";
 import { Store } from "../model/store.ts";
 import { goBack, inTurn, onTraversal, pushEntry, trail } from "../design/browserHistory.ts";
@@ -33,13 +34,23 @@ function setAddress(path: string, how: Move): void {
     else history.replaceState(history.state, "", path);
 }
 
+/** The address of a page that has moved is corrected in place, so that Back does not return to it. */
+function routeOfAddress(): Route {
+    const route = parseRoute(location.pathname);
+    const moved = movedRoute(route);
+    if (moved) history.replaceState(history.state, "", formatRoute(moved) + location.search + location.hash);
+
+    return moved ?? route;
+}
+
 class Router extends Store<Route> {
     constructor() {
-        super(parseRoute(location.pathname));
-        onTraversal(() => this.set(parseRoute(location.pathname)));
+        super(routeOfAddress());
+        onTraversal(() => this.set(routeOfAddress()));
     }
 
-    go(route: Route, how: Move = "push"): void {
+    go(wanted: Route, how: Move = "push"): void {
+        const route = movedRoute(wanted) ?? wanted;
         inTurn(() => setAddress(formatRoute(route), how));
         this.set(route);
     }

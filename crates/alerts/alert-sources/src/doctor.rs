@@ -24,7 +24,7 @@ fn incoming_mail(alerts: &Alerts, port: &MailPort) -> Vec<Finding> {
     let status = port.status.lock().clone();
     let port = match status.error {
         Some(error) => {
-            Finding::problem("incoming mail", error, "choose a free port under Alerts > Integrations")
+            Finding::problem("incoming mail", error, "choose a free port: Admin > Alerts > Integrations")
         }
         None => Finding::good("incoming mail", format!("listening on {}", settings.listen)),
     };

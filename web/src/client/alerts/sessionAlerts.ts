@@ -6,6 +6,7 @@ import { StoredValue } from "../storedValue.ts";
 import { ActionQueue, type ActionTransport } from "./actionQueue.ts";
 import { lastAnswered } from "./answeredMessages.ts";
 import { Inbox } from "./inbox.ts";
+import { ServiceMessages } from "./notices.ts";
 import { OpenIncidents } from "./openIncidents.ts";
 import { sendAction } from "./sendAction.ts";
 
@@ -16,6 +17,7 @@ export interface SessionAlerts {
     inbox: Inbox;
     incidents: OpenIncidents;
     queue: ActionQueue;
+    messages: ServiceMessages;
 }
 
 const instances = new WeakMap<AlphornClient, SessionAlerts>();
@@ -45,7 +47,7 @@ function create(client: AlphornClient): SessionAlerts {
         client.unsentActions.set(unsent);
     });
 
-    return { inbox, incidents, queue };
+    return { inbox, incidents, queue, messages: new ServiceMessages(client) };
 }
 
 function transportOf(client: AlphornClient, inbox: Inbox, incidents: OpenIncidents): ActionTransport {

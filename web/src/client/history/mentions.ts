@@ -6,6 +6,7 @@ import { serverNow } from "../serverTime.ts";
 import { eventToItem } from "../events/eventToItem.ts";
 import { roomLifetime } from "../events/messageLifetime.ts";
 import type { HeldEvent } from "./heldEvent.ts";
+import { isAlertRoom } from "../events/alertRoom.ts";
 import type { Histories } from "./histories.ts";
 import { LOOK_BACK_EVENTS } from "./lookBack.ts";
 import { EVENTS_PER_PAGE } from "./pages.ts";
@@ -67,12 +68,14 @@ export class Mentions extends Store<MentionsView> {
         this.#stop = null;
     }
 
+    get #chats(): RoomHistory[] {
+        return this.histories.all.filter(({ room }) => !isAlertRoom(room));
+    }
+
     #recent(): RoomHistory[] {
         const lastAt = (history: RoomHistory): number => history.news.live.events.at(-1)?.at ?? 0;
 
-        return this.histories.all
-            .sort((one, other) => lastAt(other) - lastAt(one))
-            .slice(0, this.#steps * ROOMS_PER_STEP);
+        return this.#chats.sort((one, other) => lastAt(other) - lastAt(one)).slice(0, this.#steps * ROOMS_PER_STEP);
     }
 
     async #load(): Promise<void> {
@@ -102,7 +105,7 @@ export class Mentions extends Store<MentionsView> {
 
     #update(): void {
         const recent = new Set(this.#recent());
-        const all = this.histories.all;
+        const all = this.#chats;
         const entries = all.flatMap((history) => this.#entriesOf(history, recent.has(history)));
         entries.sort((one, other) => (other.item.arrivedAt ?? other.item.at) - (one.item.arrivedAt ?? one.item.at));
 

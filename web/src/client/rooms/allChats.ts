@@ -13,7 +13,7 @@ declare module "matrix-js-sdk" {
 }
 
 export const joinedChats = (client: AlphornClient): RoomSummary[] =>
-    client.rooms.getSnapshot().filter((room) => room.membership === "join" && !room.isSpace);
+    client.rooms.getSnapshot().filter((room) => room.membership === "join" && !room.isSpace && !room.isAlerts);
 
 async function forEach<T>(items: readonly T[], work: (item: T) => Promise<void>): Promise<void> {
     for (let at = 0; at < items.length; at += AT_ONCE) await Promise.all(items.slice(at, at + AT_ONCE).map(work));

@@ -26,6 +26,7 @@ import { latestEvents } from "../events/latestEvents.ts";
 import type { Histories } from "../history/histories.ts";
 import type { Unread } from "../history/unread.ts";
 import { isLargeRoom } from "../sdk/largeRooms.ts";
+import { isAlertRoom } from "../events/alertRoom.ts";
 import { dutyChatOf } from "../events/dutyChat.ts";
 import { shownName } from "../people/namesakes.ts";
 
@@ -226,6 +227,7 @@ export class RoomList extends Store<readonly RoomSummary[]> {
                 .map((member) => shownName(room, member.userId)),
             isSpace: room.isSpaceRoom(),
             isPhoneCall: isOwnPhoneCall(room) || undefined,
+            isAlerts: isAlertRoom(room) || undefined,
             duty: dutyChatOf(room),
             successor: successorOf(room),
             residency: residency.length > 0 ? residency : undefined,

@@ -4,6 +4,7 @@ import { cleanName, localpart } from "../../model/names.ts";
 import type { HitKind, SearchDoc } from "../../model/search.ts";
 import type { Person } from "../../model/timeline.ts";
 import type { AlphornClient } from "../client.ts";
+import { isAlertRoom } from "../events/alertRoom.ts";
 import { request } from "../request.ts";
 import { messageContent, personOf } from "../events/eventToItem.ts";
 import { openVault } from "../session/session.ts";
@@ -105,6 +106,7 @@ export class MessageSearch {
                     one.getMyMembership() === "join" &&
                     !one.hasEncryptionStateEvent() &&
                     !one.isSpaceRoom() &&
+                    !isAlertRoom(one) &&
                     (!room || one.roomId === room),
             );
         if (rooms.length === 0) return { hits: [], total: 0 };

@@ -1,17 +1,16 @@
-/** The administration. Operators get its pages about operation. */
+/** The administration. People with other roles get the pages that concern them. */
 import { Suspense, useEffect } from "react";
-import { complianceRoles } from "../../client/compliance/status.ts";
 import { EmptyState } from "../../design/Empty.tsx";
 import { PHONE, useMedia } from "../../design/useMedia.ts";
-import { useStore } from "../../design/useStore.ts";
 import { language } from "../../i18n/i18n.ts";
 import { useAdministrator } from "../shell/useAdministrator.ts";
 import { router } from "../router.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { AdminNav } from "./AdminNav.tsx";
 import { AdminTabs } from "./AdminTabs.tsx";
-import { entriesFor, hasSection } from "./entries.ts";
+import { hasSection } from "./entries.ts";
 import { Skeleton } from "./parts/List.tsx";
+import { useEntries } from "./useEntries.ts";
 import { lazy } from "../lazy.tsx";
 import "../people/people.css";
 import "./admin.css";
@@ -50,6 +49,16 @@ const ContinuityPage = lazy(() =>
     import("./continuity/ContinuityPage.tsx").then((file) => ({ default: file.ContinuityPage })),
 );
 const AuditPage = lazy(() => import("./audit/AuditPage.tsx").then((file) => ({ default: file.AuditPage })));
+const DrillsPage = lazy(() => language.loadNamespace("drills").then(() => import("../drills/Drills.tsx")));
+const AlertSetup = lazy(() =>
+    Promise.all([language.loadNamespace("onCall"), language.loadNamespace("incidents")]).then(
+        () => import("../alerts/setup/AlertSetup.tsx"),
+    ),
+);
+const RecordRoles = lazy(() => language.loadNamespace("records").then(() => import("../records/RolesPage.tsx")));
+const ApprovalSetup = lazy(() =>
+    language.loadNamespace("approvals").then(() => import("../approvals/SetupSection.tsx")),
+);
 
 /** These pages show a selected row in a side panel. */
 const PANELS = ["people", "groups", "rooms"];
@@ -58,16 +67,16 @@ export default function Admin({ section, item }: { section?: string; item?: stri
     const t = useTranslation();
     const phone = useMedia(PHONE);
     const administrator = useAdministrator();
-    const roles = useStore(complianceRoles);
-    const isOperator = administrator !== true && roles?.operator === true;
-    const shown = section ?? (isOperator ? "operation" : "overview");
-    const entries = entriesFor(isOperator);
+    const { entries, isLoading } = useEntries(section);
+    const first = entries.find(({ tabs }) => tabs[0].section === "overview" || tabs[0].section === "operation");
+    const shown = section ?? (first ?? entries[0])?.tabs[0].section ?? "overview";
     const entry = entries.find(({ tabs }) => tabs.some((tab) => hasSection(tab, shown)));
     // Printing narrows the page to the width of a phone. Without a section in the address, the menu would then replace it.
     useEffect(() => {
         if (administrator === true && !phone && !section) router.go({ page: "admin", section: "overview" }, "replace");
     }, [administrator, phone, section]);
-    if (administrator === false && !(isOperator && entry)) {
+    if (administrator === false && !entry) {
+        if (isLoading) return <Skeleton />;
         return (
             <div className="page">
                 <EmptyState title={t("admin.title")}>{t("admin.onlyAdministrators")}</EmptyState>
@@ -118,7 +127,7 @@ function Section({ section, item, hidden }: { section: string; item?: string; hi
         case "hooks":
             return <HooksPage />;
         case "settings":
-            return <SettingsPage />;
+            return <SettingsPage item={item} />;
         case "reports":
             return <ReportsPage />;
         case "people":
@@ -138,6 +147,19 @@ function Section({ section, item, hidden }: { section: string; item?: string; hi
             return <InvitationsPage />;
         case "continuity":
             return <ContinuityPage />;
+        case "drills":
+            return <DrillsPage />;
+        case "alert-roles":
+        case "channels":
+        case "phone-system":
+        case "places":
+        case "integrations":
+        case "warnings":
+            return <AlertSetup section={section} />;
+        case "record-roles":
+            return <RecordRoles />;
+        case "approvals":
+            return <ApprovalSetup section="officers" />;
         case "audit":
             return <AuditPage />;
         default:

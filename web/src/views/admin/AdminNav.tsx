@@ -2,6 +2,7 @@ import { BookOpen } from "lucide-react";
 import { useEffect } from "react";
 import { Link } from "../Link.tsx";
 import { useTranslation } from "../useTranslation.ts";
+import { AdminSearch } from "./AdminSearch.tsx";
 import { routeOf, type Entry } from "./entries.ts";
 import { MANUAL_PAGES } from "./manualPages.ts";
 
@@ -25,17 +26,21 @@ export function AdminNav({ entries, current, section }: Props) {
             <header>
                 <h2>{t("admin.title")}</h2>
             </header>
+            <AdminSearch entries={entries}>
+                <div className="nav">
+                    {entries.map((entry) => (
+                        <Link
+                            key={entry.label}
+                            to={routeOf(entry.tabs[0])}
+                            aria-current={entry === current ? "page" : undefined}
+                        >
+                            <entry.icon className="i" aria-hidden="true" />
+                            {t(entry.label)}
+                        </Link>
+                    ))}
+                </div>
+            </AdminSearch>
             <div className="nav">
-                {entries.map((entry) => (
-                    <Link
-                        key={entry.label}
-                        to={routeOf(entry.tabs[0])}
-                        aria-current={entry === current ? "page" : undefined}
-                    >
-                        <entry.icon className="i" aria-hidden="true" />
-                        {t(entry.label)}
-                    </Link>
-                ))}
                 <a href={`/manual.html#${MANUAL_PAGES[section ?? ""] ?? "/index"}`} target="_blank" rel="noopener">
                     <BookOpen className="i" aria-hidden="true" />
                     {t("admin.manual")}

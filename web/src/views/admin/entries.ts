@@ -1,8 +1,10 @@
 /** The entries of the administration, in the order of daily use, and the pages of each. */
 import {
     Activity,
+    BellRing,
     DatabaseBackup,
     MessagesSquare,
+    RadioTower,
     ScrollText,
     Server,
     SlidersHorizontal,
@@ -13,6 +15,9 @@ import type { Feature } from "../../client/admin/features.ts";
 import type { TranslationKey } from "../../i18n/i18n.ts";
 import type { Route } from "../../model/route.ts";
 
+/** Who can open some pages without being an administrator. `alerts`: officers, planners and auditors of alerts. */
+export type Viewer = "operator" | "alerts" | "sender" | "records";
+
 export interface Tab {
     section: string;
     label: TranslationKey;
@@ -20,8 +25,8 @@ export interface Tab {
     includes?: readonly string[];
     /** The page has a tab only if the organisation uses this. Until then, it is in a menu. */
     feature?: Feature;
-    /** Operators can open it, too. */
-    forOperators?: true;
+    /** These can open it, too. */
+    alsoFor?: readonly Viewer[];
     /** A page outside the administration. */
     to?: Route;
 }
@@ -57,18 +62,40 @@ const ENTRIES: readonly Entry[] = [
         ],
     },
     {
+        label: "shell.alerts",
+        icon: BellRing,
+        tabs: [
+            { section: "alert-roles", label: "alerts.roles", alsoFor: ["alerts"] },
+            { section: "places", label: "alerts.places", alsoFor: ["alerts"] },
+            { section: "integrations", label: "alerts.integrations", alsoFor: ["alerts"] },
+            { section: "warnings", label: "alerts.warnings", alsoFor: ["alerts"] },
+            { section: "oncall", label: "alerts.onCall", to: { page: "alerts", section: "oncall" } },
+        ],
+    },
+    {
+        label: "alerts.channels",
+        icon: RadioTower,
+        tabs: [
+            { section: "channels", label: "alerts.channels", alsoFor: ["alerts"] },
+            { section: "phone-system", label: "alerts.phoneSystem" },
+        ],
+    },
+    {
         label: "adminContinuity.title",
         icon: DatabaseBackup,
-        tabs: [{ section: "continuity", label: "adminContinuity.title", forOperators: true }],
+        tabs: [
+            { section: "continuity", label: "adminContinuity.title", alsoFor: ["operator"] },
+            { section: "drills", label: "alerts.failoverDrills", alsoFor: ["operator", "alerts", "sender"] },
+        ],
     },
     {
         label: "admin.operation",
         icon: Server,
         tabs: [
-            { section: "operation", label: "adminOperation.title", forOperators: true },
-            { section: "storage", label: "admin.storage", forOperators: true },
+            { section: "operation", label: "adminOperation.title", alsoFor: ["operator"] },
+            { section: "storage", label: "admin.storage", alsoFor: ["operator"] },
             { section: "calls", label: "shell.calls", feature: "calls" },
-            { section: "nodes", label: "admin.nodes", feature: "cluster", forOperators: true },
+            { section: "nodes", label: "admin.nodes", feature: "cluster", alsoFor: ["operator"] },
             { section: "sites", label: "adminSites.title", feature: "federation" },
         ],
     },
@@ -77,7 +104,9 @@ const ENTRIES: readonly Entry[] = [
         icon: ScrollText,
         tabs: [
             { section: "audit", label: "admin.audit" },
-            { section: "records", label: "shell.records", to: { page: "records", section: "roles" } },
+            { section: "record-roles", label: "admin.recordRoles", alsoFor: ["records"] },
+            { section: "approvals", label: "shell.approvals" },
+            { section: "records", label: "shell.records", to: { page: "records", section: "evidence" } },
         ],
     },
     {
@@ -91,12 +120,15 @@ const ENTRIES: readonly Entry[] = [
     },
 ];
 
-const OPERATOR_ENTRIES = ENTRIES.flatMap((entry): Entry[] => {
-    const [first, ...others] = entry.tabs.filter((tab) => tab.forOperators);
-    return first ? [{ ...entry, tabs: [first, ...others] }] : [];
-});
+/** The entries with those of their tabs that pass a test. One that loses its first tab takes the name of the next. */
+export function entriesWith(isShown: (tab: Tab) => boolean): Entry[] {
+    return ENTRIES.flatMap((entry): Entry[] => {
+        const [first, ...others] = entry.tabs.filter(isShown);
+        if (!first) return [];
 
-export const entriesFor = (isOperator: boolean): readonly Entry[] => (isOperator ? OPERATOR_ENTRIES : ENTRIES);
+        return [{ ...entry, label: first === entry.tabs[0] ? entry.label : first.label, tabs: [first, ...others] }];
+    });
+}
 
 export const hasSection = (tab: Tab, section: string): boolean =>
     tab.section === section || !!tab.includes?.includes(section);

@@ -7,6 +7,7 @@ import { useEffect, useRef, useState, type KeyboardEvent } from "react";
 import { createPortal } from "react-dom";
 import type { InboxEntry } from "../../client/alerts/api.ts";
 import { needsAnswer } from "../../client/alerts/inbox.ts";
+import { countUnseen } from "../../client/alerts/notices.ts";
 import { Button } from "../../design/Button.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
@@ -15,9 +16,10 @@ import { router } from "../router.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { AlertHead, SentBy } from "./AlertCard.tsx";
 import { alertBadge } from "../state/alertBadge.ts";
+import { seesAlertSetup } from "../state/seesAlertSetup.ts";
 import { useMayTakeOver } from "./ownAlerts.ts";
 import { startSiren } from "./siren.ts";
-import { useInboxStore, useInbox, useQueue, useSeen } from "../data/useAlerts.ts";
+import { useInboxStore, useInbox, useQueue, useSeen, useServiceMessages } from "../data/useAlerts.ts";
 import { usePollingInOutage } from "./useOutage.ts";
 import { needsHelp, roundOf, type News } from "../../client/alerts/news.ts";
 import { Recording } from "./ListenButton.tsx";
@@ -82,7 +84,10 @@ export default function AlertLayer() {
     );
     const drill = audible?.alert.drill;
     useEffect(() => (drill === undefined ? undefined : startSiren(drill)), [drill]);
-    useEffect(() => alertBadge.set(waiting.length), [waiting.length]);
+    const messages = useStore(useServiceMessages()).all;
+    const unseen = isWallDisplay ? 0 : countUnseen(messages, inbox?.entries ?? []);
+    useEffect(() => alertBadge.set(unseen), [unseen]);
+    useEffect(() => seesAlertSetup.set(inbox?.can_see_setup === true), [inbox]);
     const isBlocked = useStore(soundBlocked);
     useEffect(() => {
         for (const { alert } of waiting)

@@ -1,22 +1,17 @@
-/** Alerts: those to this user, and sending, following and preparing them for people with roles. */
+/** Alerts: those to this user, and sending and following them for people with roles. */
 import { Suspense, useEffect } from "react";
 import { EmptyState } from "../../design/Empty.tsx";
 import { PHONE, useMedia } from "../../design/useMedia.ts";
 import { useStore } from "../../design/useStore.ts";
 import { language } from "../../i18n/i18n.ts";
-import { LazyDrills } from "../parts/LazyDrills.ts";
 import { lazy } from "../lazy.tsx";
 import { useTranslation } from "../useTranslation.ts";
-import { Page } from "../parts/Page.tsx";
 import { AlertsNav } from "./AlertsNav.tsx";
 import { HistoryPage } from "./HistoryPage.tsx";
 import { InboxPage } from "./InboxPage.tsx";
 import { BoardPage } from "./board/BoardPage.tsx";
 import { Wall } from "./board/Wall.tsx";
 import { ComposePage } from "./compose/ComposePage.tsx";
-import { ChannelsPage } from "./setup/ChannelsPage.tsx";
-import { ContactPage } from "./setup/ContactPage.tsx";
-import { RolesPage } from "./setup/RolesPage.tsx";
 import { TemplatesPage } from "./setup/TemplatesPage.tsx";
 import { useInboxStore } from "../data/useAlerts.ts";
 import { Link } from "../Link.tsx";
@@ -27,17 +22,9 @@ import "./alerts.css";
 
 const OnCallPage = lazy(() => language.loadNamespace("onCall").then(() => import("./onCall/OnCallPage.tsx")));
 const ProblemsPage = lazy(() => language.loadNamespace("onCall").then(() => import("./problems/ProblemsPage.tsx")));
-const IntegrationsPage = lazy(() =>
-    language.loadNamespace("onCall").then(() => import("./integrations/IntegrationsPage.tsx")),
-);
 const incidentTexts = () => Promise.all([language.loadNamespace("incidents"), language.loadNamespace("onCall")]);
 const IncidentsPage = lazy(() => incidentTexts().then(() => import("./incidents/IncidentsPage.tsx")));
 const WarningsPage = lazy(() => incidentTexts().then(() => import("./warnings/WarningsPage.tsx")));
-
-const ringingTexts = () => language.loadNamespace("onCall");
-const PhoneSystemPage = lazy(() => ringingTexts().then(() => import("./ringing/PhoneSystemPage.tsx")));
-const PlacesPage = lazy(() => ringingTexts().then(() => import("./ringing/PlacesPage.tsx")));
-const ComputersPage = lazy(() => ringingTexts().then(() => import("./ringing/ComputersPage.tsx")));
 
 export default function Alerts({ section, item }: { section?: string; item?: string }) {
     const t = useTranslation();
@@ -76,15 +63,6 @@ export default function Alerts({ section, item }: { section?: string; item?: str
     );
 }
 
-function DrillsPage() {
-    const t = useTranslation();
-    return (
-        <Page title={t("alerts.failoverDrills")}>
-            <LazyDrills />
-        </Page>
-    );
-}
-
 function Section({ section, item }: { section?: string; item?: string }) {
     switch (section) {
         case "new":
@@ -107,22 +85,6 @@ function Section({ section, item }: { section?: string; item?: string }) {
             return <IncidentsPage id={item} />;
         case "warnings":
             return <WarningsPage />;
-        case "integrations":
-            return <IntegrationsPage />;
-        case "drills":
-            return <DrillsPage />;
-        case "roles":
-            return <RolesPage />;
-        case "channels":
-            return <ChannelsPage />;
-        case "phone-system":
-            return <PhoneSystemPage />;
-        case "places":
-            return <PlacesPage />;
-        case "computers":
-            return <ComputersPage request={item} />;
-        case "contact":
-            return <ContactPage />;
         default:
             return <InboxPage />;
     }

@@ -1,4 +1,4 @@
-/** The navigation of alerts, with the open ones. It shows only what the user's roles permit. */
+/** The navigation of alerts, with the open ones. It shows only what applies to the user. */
 import {
     Archive,
     BellRing,
@@ -7,32 +7,25 @@ import {
     CloudLightning,
     FileText,
     FolderOpen,
-    Laptop,
-    MapPin,
     Megaphone,
     Monitor,
-    Phone,
-    Plug,
-    RadioTower,
     ServerCrash,
-    Smartphone,
-    Users,
     Wrench,
     type LucideIcon,
 } from "lucide-react";
 import type { Schemas } from "../../client/alerts/api.ts";
-import { needsAnswer } from "../../client/alerts/inbox.ts";
-import { fetchDrillStatus } from "../../client/drills/drills.ts";
+import { useStore } from "../../design/useStore.ts";
 import type { TranslationKey } from "../../i18n/i18n.ts";
-import { useClient } from "../ClientContext.ts";
 import { Link } from "../Link.tsx";
-import { useConnectionStatus } from "../state/connection.ts";
+import { alertBadge } from "../state/alertBadge.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { AlertLink } from "./AlertLink.tsx";
 import { useDuties } from "../data/alertQueries.ts";
+import { useDrills } from "../data/useDrills.ts";
 import { useServerData } from "../data/useServerData.ts";
 import { alertsApiOf } from "../data/useAlerts.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
+import { usePagesInUse, type OptionalPage } from "./usePagesInUse.ts";
 
 const REFRESH_MS = 3_000;
 const DUTIES_REFRESH_MS = 30_000;
@@ -41,12 +34,12 @@ export function AlertsNav({ inbox, section, item }: { inbox: Schemas["Inbox"]; s
     const t = useTranslation();
     const { sender, officer, auditor, planner } = inbox.roles;
     const hasBoards = sender !== null || officer || auditor;
-    const isCluster = useConnectionStatus().nodes.length > 1;
-    const isPlanned = useHasDrillPlan(inbox.can_see_setup && !isCluster);
-    const hasDrills = isPlanned || (isCluster && (hasBoards || inbox.can_see_setup));
-    const waiting = inbox.entries.filter(needsAnswer).length;
+    const drills = useDrills(hasBoards || inbox.can_see_setup);
+    const waiting = useStore(alertBadge);
     const own = useDuties(DUTIES_REFRESH_MS);
     const handovers = own.value?.duties.filter((duty) => duty.handed_over_at).length;
+    const inUse = usePagesInUse(inbox);
+    const has = (page: OptionalPage): boolean => page === section || inUse.includes(page);
     const link = (to: string, label: TranslationKey, Icon: LucideIcon, badge = 0) => (
         <Link to={{ page: "alerts", section: to }} aria-current={to === section ? "page" : undefined}>
             <Icon className="i" aria-hidden="true" />
@@ -68,32 +61,25 @@ export function AlertsNav({ inbox, section, item }: { inbox: Schemas["Inbox"]; s
             {hasBoards && <OpenAlerts current={item} />}
             <div className="nav">
                 {link("inbox", "alerts.inbox", BellRing, waiting)}
-                {link("problems", "alerts.problems", Wrench, handovers)}
                 {link("folder", "link.folder", FolderOpen)}
-                {link("incidents", "alerts.incidents", ClipboardList)}
-                {inbox.can_see_setup && link("warnings", "alerts.warnings", CloudLightning)}
-                {link("oncall", "alerts.onCall", CalendarClock)}
-                {link("contact", "alerts.contact", Smartphone)}
-                {link("computers", "alerts.computers", Laptop)}
                 {hasBoards && link("history", "alerts.history", Archive)}
                 {hasBoards && link("wall", "alerts.wall", Monitor)}
                 {planner && link("templates", "alerts.templates", FileText)}
-                {inbox.can_see_setup && link("roles", "alerts.roles", Users)}
-                {inbox.can_see_setup && link("channels", "alerts.channels", RadioTower)}
-                {inbox.can_assign_roles && link("phone-system", "alerts.phoneSystem", Phone)}
-                {inbox.can_see_setup && link("places", "alerts.places", MapPin)}
-                {inbox.can_see_setup && link("integrations", "alerts.integrations", Plug)}
-                {hasDrills && link("drills", "alerts.failoverDrills", ServerCrash)}
+                {/* These appear when the server has answered, so they come last and move nothing. */}
+                {has("incidents") && link("incidents", "alerts.incidents", ClipboardList)}
+                {has("oncall") && link("oncall", "alerts.onCall", CalendarClock)}
+                {(has("problems") || !!own.value?.duties.length) &&
+                    link("problems", "alerts.problems", Wrench, handovers)}
+                {has("warnings") && link("warnings", "alerts.warnings", CloudLightning)}
+                {drills.isUnderWay && (
+                    <Link to={{ page: "admin", section: "drills" }}>
+                        <ServerCrash className="i" aria-hidden="true" />
+                        {t("alerts.failoverDrills")}
+                    </Link>
+                )}
             </div>
         </nav>
     );
-}
-
-/** Behind a load balancer, a cluster can look like a single server. Its drills still need approvals. */
-function useHasDrillPlan(shouldAsk: boolean): boolean {
-    const client = useClient();
-    const load = async () => shouldAsk && (await fetchDrillStatus(client)).plan.slot !== null;
-    return useServerData(alertsApiOf, ["drill plan", shouldAsk], load).value === true;
 }
 
 function OpenAlerts({ current }: { current?: string }) {

@@ -1,4 +1,4 @@
-/** The alerts to this user. An answer can be changed until the alert is over. */
+/** The alerts and notices to this user. An answer can be changed until the alert is over. */
 import type { InboxEntry } from "../../client/alerts/api.ts";
 import { Button } from "../../design/Button.tsx";
 import { EmptyState } from "../../design/Empty.tsx";
@@ -10,6 +10,7 @@ import { SignalsButton } from "./integrations/SignalsButton.tsx";
 import { useInbox, useSeen } from "../data/useAlerts.ts";
 import { HelpStatus } from "./HelpStatus.tsx";
 import { Recording } from "./ListenButton.tsx";
+import { EarlierNotices, Notice, useNotices } from "./Notices.tsx";
 import { StaleNote } from "./offline/AsOf.tsx";
 import { useAnswerButton, useStaleSince } from "./offline/useAnswer.ts";
 
@@ -18,18 +19,25 @@ export function InboxPage() {
     const staleSince = useStaleSince();
     // An answer must not move another alert under the pointer.
     const entries = [...(useInbox()?.entries ?? [])].sort(
-        ({ alert: one }, { alert: other }) =>
-            Number(!!one.closure) - Number(!!other.closure) || other.raised_at - one.raised_at,
+        ({ alert: one }, { alert: other }) => other.raised_at - one.raised_at,
     );
+    const { fresh, earlier } = useNotices();
+    const cards = (isOver: boolean) =>
+        entries
+            .filter(({ alert }) => !!alert.closure === isOver)
+            .map((entry) => <Entry key={entry.alert.id} entry={entry} />);
     return (
         <Page title={t("alerts.inbox")}>
             {staleSince !== null && <StaleNote time={staleSince} />}
-            {entries.length === 0 && staleSince === null && (
+            {entries.length + fresh.length === 0 && staleSince === null && (
                 <EmptyState title={t("alerts.none")}>{t("alerts.noneText")}</EmptyState>
             )}
-            {entries.map((entry) => (
-                <Entry key={entry.alert.id} entry={entry} />
+            {cards(false)}
+            {fresh.map((notice) => (
+                <Notice key={notice.id} notice={notice} isNew />
             ))}
+            <EarlierNotices notices={earlier} />
+            {cards(true)}
         </Page>
     );
 }

@@ -1,23 +1,17 @@
 /** Approvals: requests, and the policies, keys and officers on which they rest. */
 import { Archive, Inbox, KeyRound, ListChecks, Signature, Users, type LucideIcon } from "lucide-react";
 import { useEffect } from "react";
-import type { Schemas } from "../../client/approvals/statements.ts";
+import { OFFICERS, type Schemas } from "../../client/approvals/statements.ts";
 import { PHONE, useMedia } from "../../design/useMedia.ts";
 import { useStore } from "../../design/useStore.ts";
 import type { TranslationKey } from "../../i18n/i18n.ts";
 import { useLatest, alertsApiOf } from "../data/useAlerts.ts";
-import { ErrorLine } from "../ErrorLine.tsx";
 import { Link } from "../Link.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { approvalBadge } from "../state/approvalBadge.ts";
-import { AskPage } from "./AskPage.tsx";
-import { Page } from "./forms.tsx";
-import { KeysPage } from "./KeysPage.tsx";
 import { HistoryPage, InboxPage } from "./lists.tsx";
-import { OfficersPage } from "./OfficersPage.tsx";
-import { PoliciesPage } from "./PoliciesPage.tsx";
-import { PolicyEditor } from "./PolicyEditor.tsx";
 import { RequestPage } from "./RequestPage.tsx";
+import SetupSection, { useSetup } from "./SetupSection.tsx";
 import { REFRESH_MS, useApprovals } from "./useApprovals.ts";
 import { useServerData } from "../data/useServerData.ts";
 import "../alerts/alertCard.css";
@@ -27,8 +21,6 @@ interface Place {
     section?: string;
     item?: string;
 }
-
-const SETUP_REFRESH_MS = 15_000;
 
 export default function Approvals({ section, item }: Place) {
     const t = useTranslation();
@@ -44,6 +36,12 @@ export default function Approvals({ section, item }: Place) {
         if (inbox?.in_use) approvalBadge.set(inbox.requests.length);
     }, [inbox]);
     const current = section ?? (phone ? "" : "inbox");
+    // Key officers sign on these pages, and a policy concerns its people. If that is unknown, both are shown.
+    const { value: loaded, failure } = useSetup(current);
+    const setup = useLatest(loaded);
+    const seesSetup = setup ? setup.can_see_keys : failure !== null;
+    const hasPolicies = seesSetup || setup?.documents.some(({ id }) => id !== OFFICERS);
+    const hasOfficers = seesSetup || setup?.documents.some(({ id, proposal }) => id === OFFICERS && proposal);
     const link = (to: string, label: TranslationKey, Icon: LucideIcon, badge = 0) => (
         <Link to={{ page: "approvals", section: to }} aria-current={to === current ? "page" : undefined}>
             <Icon className="i" aria-hidden="true" />
@@ -65,9 +63,9 @@ export default function Approvals({ section, item }: Place) {
                     <div className="nav">
                         {link("inbox", "approvals.inbox", Inbox, inbox?.requests.length)}
                         {link("history", "approvals.history", Archive)}
-                        {link("policies", "approvals.policies", ListChecks)}
                         {link("keys", "approvals.keys", KeyRound)}
-                        {link("officers", "approvals.officers", Users)}
+                        {hasPolicies && link("policies", "approvals.policies", ListChecks)}
+                        {hasOfficers && link("officers", "approvals.officers", Users)}
                     </div>
                 </nav>
             )}
@@ -89,30 +87,4 @@ function Section({
     if (["new", "policies", "policy", "keys", "officers"].includes(section))
         return <SetupSection section={section} item={item} />;
     return <InboxPage inbox={inbox} error={error} />;
-}
-
-function SetupSection({ section, item }: Place) {
-    const t = useTranslation();
-    const { value: setup, error } = useServerData(
-        alertsApiOf,
-        ["approvals setup"],
-        useApprovals().setup,
-        SETUP_REFRESH_MS,
-    );
-    if (!setup)
-        return (
-            error && (
-                <Page title={t("shell.approvals")}>
-                    <ErrorLine error={error} />
-                </Page>
-            )
-        );
-    if (section === "new") return <AskPage setup={setup} room={item} />;
-    if (section === "keys") return <KeysPage setup={setup} />;
-    if (section === "officers") return <OfficersPage setup={setup} />;
-    return section === "policy" && setup.is_officer ? (
-        <PolicyEditor setup={setup} id={item} />
-    ) : (
-        <PoliciesPage setup={setup} />
-    );
 }

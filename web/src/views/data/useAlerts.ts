@@ -10,6 +10,7 @@ import { errorMessage } from "../errorMessage.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { reloadAll } from "./useServerData.ts";
 import type { ActionQueue } from "../../client/alerts/actionQueue.ts";
+import type { ServiceMessages } from "../../client/alerts/notices.ts";
 import type { OpenIncidents } from "../../client/alerts/openIncidents.ts";
 import { alertsOf } from "../../client/alerts/sessionAlerts.ts";
 
@@ -17,6 +18,7 @@ export const alertsApiOf = (client: AlphornClient): AlertsApi => alertsOf(client
 export const useInboxStore = (): Inbox => alertsOf(useClient()).inbox;
 export const useQueue = (): ActionQueue => alertsOf(useClient()).queue;
 export const useOpenIncidents = (): OpenIncidents => alertsOf(useClient()).incidents;
+export const useServiceMessages = (): ServiceMessages => alertsOf(useClient()).messages;
 export const useInbox = (): Schemas["Inbox"] | null => useStore(useInboxStore());
 
 /** The last value that was loaded, so that a page stays in place while the next one loads. */

@@ -16,6 +16,7 @@ import { Button } from "../../design/Button.tsx";
 import { formatDate, formatDateTime, formatSeconds } from "../../model/admin/format.ts";
 import { localeOf } from "../../model/time.ts";
 import { ActionDialog } from "../admin/parts/ActionDialog.tsx";
+import { Page } from "../admin/parts/PageLayout.tsx";
 import { useClient } from "../ClientContext.ts";
 import { errorMessage } from "../errorMessage.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
@@ -31,8 +32,16 @@ const REFRESH_MS = 2_000;
 const READINESS_REFRESH_MS = 10_000;
 const APPROVALS_NEEDED = 2;
 
-export default function Drills() {
+export default function DrillsPage() {
     const t = useTranslation();
+    return (
+        <Page title={t("alerts.failoverDrills")} state={t("drills.about")}>
+            <Drills />
+        </Page>
+    );
+}
+
+function Drills() {
     const client = useClient();
     const { value, failure, load } = useServerData(adminApiOf, ["drills"], () => fetchDrillStatus(client), REFRESH_MS);
     const readiness = useServerData(
@@ -51,7 +60,6 @@ export default function Drills() {
             {failure && <ErrorLine error={errorMessage(failure)} />}
             {value.current && <Current drill={value.current} onChange={load} />}
             <section className="card drill-card">
-                <h2>{t("drills.title")}</h2>
                 <Plan status={value} />
                 {!value.current && <Obstacles unmet={[...unmet.values()]} />}
                 <ul className="drill-rows">
@@ -103,7 +111,6 @@ function Plan({ status: { plan, next } }: { status: DrillStatus }) {
         new Intl.DateTimeFormat(localeOf(language), { weekday: "long" }).format(new Date(2024, 0, number));
     return (
         <>
-            <p className="sm muted">{t("drills.about")}</p>
             <p>
                 {plan.slot
                     ? t("drills.weekly", { day: weekday(plan.slot.weekday), time: plan.slot.time, zone: plan.zone })

@@ -61,7 +61,7 @@ function Overview({ topics }: { topics: Topics }) {
                     <Printer className="i" aria-hidden="true" />
                     {t("help.sheet")}
                 </Link>
-                <Link className="btn" to={{ page: "settings", section: "phone" }}>
+                <Link className="btn" to={{ page: "settings", section: "notifications", item: "phone" }}>
                     {t("shell.addPhone")}
                 </Link>
                 <Button className="help-shortcuts" onClick={() => shortcutsOpen.set(true)}>

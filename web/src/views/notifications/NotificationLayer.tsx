@@ -13,6 +13,7 @@ import { cleanName } from "../../model/names.ts";
 import { useClient } from "../ClientContext.ts";
 import { PREVIEW_LABELS } from "../rooms/previewLabels.ts";
 import { router } from "../router.ts";
+import { alertBadge } from "../state/alertBadge.ts";
 import { setBadge } from "./badge.ts";
 import { permission } from "./permission.ts";
 import { playSound } from "./sounds.ts";
@@ -156,8 +157,9 @@ function show(one: IncomingMessage, withText: boolean, silent: boolean): void {
 function useBadge(): void {
     const client = useClient();
     const rooms = useStore(client.rooms);
-    const count = unreadConversations(rooms);
-    const urgent = rooms.some((room) => room.priority);
+    const alerts = useStore(alertBadge);
+    const count = unreadConversations(rooms) + alerts;
+    const urgent = rooms.some((room) => room.priority && (alerts > 0 || !room.isAlerts));
     useEffect(() => void setBadge(count, urgent), [count, urgent]);
     useEffect(() => () => void setBadge(0, false), []);
 }

@@ -51,7 +51,7 @@ export function NotificationPrompt({ aside, onDone }: { aside?: ReactNode; onDon
                 )}
             </p>
             <p>
-                <Link to={{ page: "settings", section: "phone" }} onClick={onDone}>
+                <Link to={{ page: "settings", section: "notifications", item: "phone" }} onClick={onDone}>
                     {t("shell.addPhone")}
                 </Link>
             </p>

@@ -2,6 +2,7 @@
 import { ArrowLeft } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "../Link.tsx";
+import { router } from "../router.ts";
 import { useTranslation } from "../useTranslation.ts";
 
 interface Props {
@@ -17,10 +18,13 @@ interface Props {
 
 export function Page({ back = "alerts", backSection, title, icon, subtitle, actions, children }: Props) {
     const t = useTranslation();
+    // The administration shows some pages of other areas.
+    const to =
+        router.getSnapshot().page === "admin" ? { page: "admin" as const } : { page: back, section: backSection };
     return (
         <section className="al-main">
             <header>
-                <Link to={{ page: back, section: backSection }} className="ib al-back" aria-label={t("shell.back")}>
+                <Link to={to} className="ib al-back" aria-label={t("shell.back")}>
                     <ArrowLeft className="i l" aria-hidden="true" />
                 </Link>
                 {icon}

@@ -1,5 +1,5 @@
 /** The card of a user: profile, keys, and actions. */
-import { Copy, Mail, MessageSquare, Phone } from "lucide-react";
+import { Copy, Ellipsis, Mail, MessageSquare, Phone } from "lucide-react";
 import { Suspense, useMemo } from "react";
 import { lazy } from "../lazy.tsx";
 import { archive, isArchiveAccount } from "../../client/compliance/status.ts";
@@ -8,6 +8,7 @@ import { workLine } from "../../model/colleagues.ts";
 import { phoneUrl } from "../../model/organisation.ts";
 import { Button, IconButton } from "../../design/Button.tsx";
 import { Dialog } from "../../design/Dialog.tsx";
+import { Menu } from "../../design/Menu.tsx";
 import { Name } from "../../design/Name.tsx";
 import { toasts } from "../../design/Toasts.tsx";
 import { useStore } from "../../design/useStore.ts";
@@ -142,15 +143,25 @@ function PersonCard({ userId, roomId, onClose }: OpenCard & { onClose: () => voi
                                 {profile.email}
                             </a>
                         )}
-                        <Button
-                            disabled={action.busy}
-                            onClick={() => void action.run(() => new People(client.sdk).setIgnored(userId, !ignored))}
-                        >
-                            {ignored ? t("people.unignore") : t("people.ignore")}
-                        </Button>
-                        <Button onClick={() => openReport({ kind: "person", userId, name: profile.name })}>
-                            {t("people.report")}
-                        </Button>
+                        <Menu
+                            trigger={
+                                <IconButton label={t("details.more")}>
+                                    <Ellipsis className="i" aria-hidden="true" />
+                                </IconButton>
+                            }
+                            items={[
+                                {
+                                    label: t(ignored ? "people.unignore" : "people.ignore"),
+                                    disabled: action.busy,
+                                    onSelect: () =>
+                                        void action.run(() => new People(client.sdk).setIgnored(userId, !ignored)),
+                                },
+                                {
+                                    label: t("people.report"),
+                                    onSelect: () => openReport({ kind: "person", userId, name: profile.name }),
+                                },
+                            ]}
+                        />
                     </>
                 )}
             </div>

@@ -18,7 +18,8 @@ export interface ProfileFormProps {
     /** The form's id, for a button outside of it. */
     form?: string;
     onSaved: () => void;
-    withButton?: boolean;
+    /** With the details of work, and a button. Otherwise, it asks for a name and a picture. */
+    isComplete?: boolean;
 }
 
 type WorkField = keyof typeof WORK_FIELDS;
@@ -60,7 +61,7 @@ function useWorkProfile() {
     return { values, changed: changed.length > 0, change, save };
 }
 
-export function ProfileForm({ form, onSaved, withButton }: ProfileFormProps) {
+export function ProfileForm({ form, onSaved, isComplete }: ProfileFormProps) {
     const t = useTranslation();
     const { account, me } = useClient();
     const mine = useStore(me);
@@ -127,19 +128,20 @@ export function ProfileForm({ form, onSaved, withButton }: ProfileFormProps) {
                 onChange={(event) => setTyped(event.target.value)}
                 error={action.error && t(action.error)}
             />
-            {WORK_INPUTS.map(({ field, label, hint }) => (
-                <Field
-                    key={field}
-                    label={t(label)}
-                    name={field}
-                    hint={hint && t(hint)}
-                    type={field === "phone" || field === "extension" ? "tel" : field === "email" ? "email" : "text"}
-                    value={work.values[field]}
-                    maxLength={field === "phone" ? 50 : 80}
-                    onChange={(event) => work.change(field, event.target.value)}
-                />
-            ))}
-            {withButton && (
+            {isComplete &&
+                WORK_INPUTS.map(({ field, label, hint }) => (
+                    <Field
+                        key={field}
+                        label={t(label)}
+                        name={field}
+                        hint={hint && t(hint)}
+                        type={field === "phone" || field === "extension" ? "tel" : field === "email" ? "email" : "text"}
+                        value={work.values[field]}
+                        maxLength={field === "phone" ? 50 : 80}
+                        onChange={(event) => work.change(field, event.target.value)}
+                    />
+                ))}
+            {isComplete && (
                 <div>
                     <Button
                         variant="primary"

@@ -1,4 +1,4 @@
-/** Records: legal holds, classes of rooms, changes that wait for a second person, and who manages them. */
+/** Records: legal holds, classes of rooms, changes that wait for a second person, and evidence. */
 import {
     Archive,
     ClipboardCheck,
@@ -12,7 +12,6 @@ import {
     MessageSquareText,
     ScanText,
     UserCheck,
-    Users,
     Vault,
     type LucideIcon,
 } from "lucide-react";
@@ -37,7 +36,6 @@ import { EvidencePage } from "./evidence/EvidencePage.tsx";
 import { SecurityLogPage } from "./evidence/SecurityLogPage.tsx";
 import { HoldsPage } from "./HoldsPage.tsx";
 import { ProposalsPage } from "./ProposalsPage.tsx";
-import { RolesPage } from "./RolesPage.tsx";
 import { REFRESH_MS, useRecords } from "./useRecords.ts";
 import { useServerData } from "../data/useServerData.ts";
 import { alertsApiOf } from "../data/useAlerts.ts";
@@ -83,7 +81,7 @@ function Sections({ section, roles, isAdministrator }: SectionsProps) {
     const api = useRecords();
     const load = async () => (isManager ? (await api.proposals()).proposals : []);
     const { value: proposals, error } = useServerData(alertsApiOf, ["proposals", isManager], load, REFRESH_MS);
-    const first = isManager ? "holds" : roles.auditor ? "evidence" : isAdministrator ? "roles" : "cases";
+    const first = isManager ? "holds" : audits ? "evidence" : "cases";
     const current = section ?? (phone ? "" : first);
     const link = (to: string, label: TranslationKey, Icon: LucideIcon, badge = 0) => (
         <Link to={{ page: "records", section: to }} aria-current={to === current ? "page" : undefined}>
@@ -113,7 +111,6 @@ function Sections({ section, roles, isAdministrator }: SectionsProps) {
                         {audits && link("security", "evidence.securityLog", ShieldCheck)}
                         {roles.auditor && link("audit", "evidence.auditLog", ScrollText)}
                         {roles.auditor && link("settings", "evidence.settings", Settings2)}
-                        {oversees && link("roles", "alerts.roles", Users)}
                     </div>
                 </nav>
             )}
@@ -137,7 +134,6 @@ function Sections({ section, roles, isAdministrator }: SectionsProps) {
                     <AuditorPages section={current} />
                 </Suspense>
             )}
-            {current === "roles" && <RolesPage />}
         </div>
     );
 }

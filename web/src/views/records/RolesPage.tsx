@@ -12,6 +12,8 @@ import { useTranslation } from "../useTranslation.ts";
 import { useRecords } from "./useRecords.ts";
 import { useServerData } from "../data/useServerData.ts";
 import { alertsApiOf } from "../data/useAlerts.ts";
+import "../alerts/alertCard.css";
+import "../alerts/alerts.css";
 
 type Holder = Schemas["RoleHolder"];
 
@@ -23,7 +25,7 @@ const ROLES = [
     ["operator", "evidence.operator", "evidence.operatorHint"],
 ] as const;
 
-export function RolesPage() {
+export default function RolesPage() {
     const t = useTranslation();
     const canAssign = useAdministrator();
     const { value, error } = useServerData(alertsApiOf, ["compliance roles"], useRecords().roles);
@@ -43,8 +45,7 @@ export function RolesPage() {
         );
     return (
         <Page
-            back="records"
-            title={t("alerts.roles")}
+            title={t("admin.recordRoles")}
             actions={canAssign && value && <PersonButton label={t("alerts.assignRoles")} onChoose={edit} />}
         >
             <p className="muted al-narrow">{t("records.rolesHint")}</p>

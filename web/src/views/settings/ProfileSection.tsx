@@ -6,7 +6,7 @@ export function ProfileSection() {
     const t = useTranslation();
     return (
         <section>
-            <ProfileForm withButton onSaved={() => toasts.show({ title: t("settings.saved") })} />
+            <ProfileForm isComplete onSaved={() => toasts.show({ title: t("settings.saved") })} />
         </section>
     );
 }

@@ -1,7 +1,6 @@
 /** The settings of this device and account. */
 import {
     Archive,
-    Bell,
     BellRing,
     Bookmark,
     ChevronLeft,
@@ -10,7 +9,6 @@ import {
     FolderSearch,
     KeyRound,
     Palette,
-    Smartphone,
     User,
     UserCog,
 } from "lucide-react";
@@ -29,29 +27,29 @@ import { AppearanceSection } from "./AppearanceSection.tsx";
 import { DevicesSection } from "./DevicesSection.tsx";
 import { KeysSection } from "./KeysSection.tsx";
 import { OwnStatus } from "./OwnStatus.tsx";
-import { NotificationSection } from "./NotificationSection.tsx";
-import { PhoneSection } from "./PhoneSection.tsx";
 import { ProfileSection } from "./ProfileSection.tsx";
-import { RingSection } from "./RingSection.tsx";
 import "./settings.css";
 
+const ReachSection = lazy(() =>
+    Promise.all([language.loadNamespace("alerts"), language.loadNamespace("onCall")]).then(
+        () => import("./reach/ReachSection.tsx"),
+    ),
+);
 const MyDataSection = lazy(() => language.loadNamespace("privacy").then(() => import("../privacy/MyDataSection.tsx")));
 const OfficerSection = lazy(() =>
     language.loadNamespace("privacy").then(() => import("../privacy/OfficerSection.tsx")),
 );
 
 const ICON = { className: "i", "aria-hidden": true } as const;
-const SECTIONS: { id: string; name: TranslationKey; icon: ReactNode; body: () => ReactNode }[] = [
+const SECTIONS: { id: string; name: TranslationKey; icon: ReactNode; body: (item?: string) => ReactNode }[] = [
     { id: "profile", name: "settings.profile", icon: <User {...ICON} />, body: () => <ProfileSection /> },
     { id: "appearance", name: "settings.appearance", icon: <Palette {...ICON} />, body: () => <AppearanceSection /> },
     {
         id: "notifications",
-        name: "settings.notifications",
-        icon: <Bell {...ICON} />,
-        body: () => <NotificationSection />,
+        name: "shell.reach",
+        icon: <BellRing {...ICON} />,
+        body: (item) => <ReachSection item={item} />,
     },
-    { id: "phone", name: "shell.addPhone", icon: <Smartphone {...ICON} />, body: () => <PhoneSection /> },
-    { id: "ring", name: "notifications.ring", icon: <BellRing {...ICON} />, body: () => <RingSection /> },
     {
         id: "security",
         name: "settings.security",
@@ -69,7 +67,7 @@ const SECTIONS: { id: string; name: TranslationKey; icon: ReactNode; body: () =>
     { id: "privacy", name: "settings.personFiles", icon: <FolderSearch {...ICON} />, body: () => <OfficerSection /> },
 ];
 
-export default function Settings({ section }: { section?: string }) {
+export default function Settings({ section, item }: { section?: string; item?: string }) {
     const t = useTranslation();
     const phone = useMedia(PHONE);
     const roles = useStore(complianceRoles);
@@ -126,7 +124,7 @@ export default function Settings({ section }: { section?: string }) {
                         <h2 className="title">{t(shown.name)}</h2>
                     </div>
                     <ErrorBoundary key={shown.id} of="part">
-                        <Suspense fallback={null}>{shown.body()}</Suspense>
+                        <Suspense fallback={null}>{shown.body(item)}</Suspense>
                     </ErrorBoundary>
                 </div>
             )}

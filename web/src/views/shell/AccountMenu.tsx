@@ -1,5 +1,5 @@
 /** The menu of the signed-in user: status, do not disturb, appearance, settings, signing out. */
-import { Bell, BellOff, Bookmark, Lock, LogOut, Moon, Settings, Smile, Sun } from "lucide-react";
+import { Bell, BellOff, BellRing, Bookmark, Lock, LogOut, Moon, Settings, Smile, Sun } from "lucide-react";
 import { Suspense, useState } from "react";
 import { ownStatusOf } from "../../client/people/ownStatus.ts";
 import { serverNow } from "../../client/serverTime.ts";
@@ -75,6 +75,11 @@ export function AccountMenu() {
                               icon: <BellOff {...ICON} />,
                               onSelect: () => mute(serverNow() + HOUR_MS),
                           },
+                    {
+                        label: t("shell.reach"),
+                        icon: <BellRing {...ICON} />,
+                        onSelect: () => router.go({ page: "settings", section: "notifications" }),
+                    },
                     "line",
                     {
                         label: t("saved.title"),

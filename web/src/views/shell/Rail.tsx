@@ -18,6 +18,7 @@ import { useStore } from "../../design/useStore.ts";
 import type { TranslationKey } from "../../i18n/i18n.ts";
 import { alertBadge } from "../state/alertBadge.ts";
 import { approvalBadge } from "../state/approvalBadge.ts";
+import { seesAlertSetup } from "../state/seesAlertSetup.ts";
 import { missedBadge } from "../calls/missedBadge.ts";
 import { useClient } from "../ClientContext.ts";
 import { Link } from "../Link.tsx";
@@ -37,19 +38,24 @@ interface Entry {
     badge?: number;
 }
 
-/** Until approvals are in use, only administrators see them, and only where there is space. */
+/** `wide`: phones have no space for records, which they list under the settings. */
 function useEntries(wide: boolean): Entry[] {
     const client = useClient();
     const rooms = useStore(client.rooms);
     const administrator = useAdministrator();
     const alerts = useStore(alertBadge);
     const approvals = useStore(approvalBadge);
-    const setsUp = wide && administrator;
+    const setsUpAlerts = useStore(seesAlertSetup);
     const calls = useStore(callsAvailable);
     const missed = useStore(missedBadge);
     const roles = useStore(complianceRoles);
-    const managesRecords = roles?.records_manager || roles?.auditor || roles?.reviewer;
-    const records: Entry = { to: { page: "records" }, page: "records", words: "shell.records", icon: Archive };
+    const overseesRecords = roles?.records_manager || roles?.auditor;
+    const applies: Partial<Record<Page, boolean>> = {
+        approvals: approvals !== null,
+        calls: !!calls,
+        records: wide && !!(overseesRecords || roles?.reviewer),
+        admin: !!(administrator || roles?.operator || overseesRecords || setsUpAlerts),
+    };
     const all: Entry[] = [
         {
             to: { page: "chats" },
@@ -68,21 +74,10 @@ function useEntries(wide: boolean): Entry[] {
         },
         { to: { page: "calls" }, page: "calls", words: "shell.calls", icon: PAGE_ICONS.calls, badge: missed },
         { to: { page: "people" }, page: "people", words: "shell.people", icon: Users },
-        ...(wide && managesRecords ? [records] : []),
-        ...(administrator || roles?.operator
-            ? [
-                  {
-                      to: { page: "admin" } as Route,
-                      page: "admin" as Page,
-                      words: "shell.admin" as TranslationKey,
-                      icon: SlidersHorizontal,
-                  },
-              ]
-            : []),
+        { to: { page: "records" }, page: "records", words: "shell.records", icon: Archive },
+        { to: { page: "admin" }, page: "admin", words: "shell.admin", icon: SlidersHorizontal },
     ];
-    return all.filter(
-        ({ page }) => (approvals !== null || setsUp || page !== "approvals") && (calls || page !== "calls"),
-    );
+    return all.filter(({ page }) => applies[page] ?? true);
 }
 
 function PageLink({ entry, current }: { entry: Entry; current: boolean }) {

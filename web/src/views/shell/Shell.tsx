@@ -1,5 +1,5 @@
 /** The layout of the client: banner, navigation, room list, room, and panel. */
-import { Suspense, useState, type ReactNode } from "react";
+import { Suspense, useEffect, useState, type ReactNode } from "react";
 import { SHARE_QUERY } from "../../model/sharedContent.ts";
 import type { ListFilter, RoomSummary } from "../../model/roomSummary.ts";
 import type { Route } from "../../model/route.ts";
@@ -48,7 +48,9 @@ const SavedPage = lazy(() => import("../saved/SavedPage.tsx"));
 const SpacePage = lazy(() => language.loadNamespace("rooms").then(() => import("../spaces/SpacePage.tsx")));
 const Settings = lazy(() => language.loadNamespace("keys").then(() => import("../settings/Settings.tsx")));
 const Admin = lazy(() =>
-    Promise.all([import("../admin/Admin.tsx"), language.loadNamespace("admin")]).then(([file]) => file),
+    Promise.all([import("../admin/Admin.tsx"), language.loadNamespace("admin"), language.loadNamespace("alerts")]).then(
+        ([file]) => file,
+    ),
 );
 const Help = lazy(() => language.loadNamespace("rooms").then(() => import("../help/Help.tsx")));
 const People = lazy(() => import("../people/People.tsx"));
@@ -82,7 +84,7 @@ const SHARES = new URLSearchParams(location.search).has(SHARE_QUERY) || "launchQ
 function pageOf(route: Route) {
     switch (route.page) {
         case "settings":
-            return <Settings section={route.section} />;
+            return <Settings section={route.section} item={route.item} />;
         case "admin":
             return <Admin section={route.section} item={route.item} />;
         case "help":
@@ -133,6 +135,10 @@ export default function Shell() {
     const room = route.page === "chats" ? route.room : undefined;
     const known = useRoom(room);
     const view = viewOf(route, known);
+    // Notifications and links lead to the room of the alert service.
+    useEffect(() => {
+        if (known?.isAlerts) router.go({ page: "alerts", section: "inbox" }, "replace");
+    }, [known]);
     const panels = useOpenPanels(route);
     const hasPanels = opened && !own && !view && known?.fromCache !== true && known?.membership !== "invite";
     const panel = hasPanels ? panels.panel : undefined;
@@ -159,7 +165,7 @@ export default function Shell() {
                     </ErrorBoundary>
                 </main>
             )}
-            {showRoom && room && (
+            {showRoom && room && !known?.isAlerts && (
                 <ErrorBoundary key={room}>
                     <Suspense fallback={<main className="main" />}>
                         <RoomPane

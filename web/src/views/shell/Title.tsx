@@ -4,6 +4,7 @@ import { unreadConversations } from "../../model/roomSummary.ts";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
 import { router } from "../router.ts";
+import { alertBadge } from "../state/alertBadge.ts";
 
 /** Renders nothing, so that new messages do not render the shell again. */
 export function Title() {
@@ -11,7 +12,7 @@ export function Title() {
     const rooms = useStore(client.rooms);
     const route = useStore(router);
     const room = route.page === "chats" && route.room ? client.rooms.find(route.room)?.name : undefined;
-    const unread = unreadConversations(rooms);
+    const unread = unreadConversations(rooms) + useStore(alertBadge);
     useEffect(() => {
         document.title = [unread > 0 ? `(${unread})` : "", room ?? "", room ? "·" : "", "Alphorn"]
             .filter(Boolean)

@@ -9,7 +9,11 @@ export function Welcome() {
         <main className="main middle">
             <EmptyState
                 title={t("shell.nothing")}
-                action={<Link to={{ page: "settings", section: "phone" }}>{t("shell.addPhone")}</Link>}
+                action={
+                    <Link to={{ page: "settings", section: "notifications", item: "phone" }}>
+                        {t("shell.addPhone")}
+                    </Link>
+                }
             >
                 {t("shell.nothingText")}
             </EmptyState>

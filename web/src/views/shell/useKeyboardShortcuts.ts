@@ -18,7 +18,7 @@ export function isTextField(target: EventTarget | null): boolean {
 }
 
 function nextRoom(client: AlphornClient, route: Route, step: 1 | -1, unreadOnly: boolean): void {
-    const rooms = client.rooms.getSnapshot().filter((room) => !room.isSpace);
+    const rooms = client.rooms.getSnapshot().filter((room) => !room.isSpace && !room.isAlerts);
     const at = rooms.findIndex((room) => route.page === "chats" && room.id === route.room);
     for (let index = at + step; index >= 0 && index < rooms.length; index += step) {
         const room = rooms[index]!;

@@ -37,7 +37,7 @@ export default function ScannedSignIn({ onBack }: { onBack: () => void }) {
     const open = async ({ accept }: ScannedAccount): Promise<void> => {
         const session = await accept();
         history.replaceState(history.state, "", "/");
-        router.go({ page: "settings", section: "ring" });
+        router.go({ page: "settings", section: "notifications" });
         await app.open(session);
     };
 

@@ -17,16 +17,16 @@ export function matrixLinkIn(href: string): MatrixLink | null {
     return parseMatrixLink(href, origins());
 }
 
-/** The path of a link to the approvals of this client. */
-function approvalsPath(href: string): string | null {
+/** The path of a link to the approvals or alerts of this client. */
+function ownPath(href: string): string | null {
     const url = URL.canParse(href) ? new URL(href) : null;
     const route = url && origins().includes(url.origin) ? parseRoute(url.pathname) : null;
-    return route?.page === "approvals" ? formatRoute(route) : null;
+    return route?.page === "approvals" || route?.page === "alerts" ? formatRoute(route) : null;
 }
 
 /** The attributes of a link. Internal ones use addresses of this client, so that they also work in another tab. */
 export function linkAttributes(href: string): Record<string, string | undefined> {
-    const path = approvalsPath(href);
+    const path = ownPath(href);
     if (path) return { href: path, "data-path": path };
     const inside = matrixLinkIn(href);
     if (!inside) return { href, target: "_blank", rel: "noreferrer noopener nofollow" };

@@ -1,4 +1,4 @@
-//! The API below `/_alphorn/v1/push`, for the page "Does this device ring?" and for administrators.
+//! The API below `/_alphorn/v1/push`, for the page "How I am reached" and for administrators.
 
 use std::time::Duration;
 

@@ -119,6 +119,8 @@ export const AUDIT_LABELS: Record<string, TranslationKey> = {
     "alerts.import_roster": "audit.alertsImportRoster",
     "alerts.remove_roster": "audit.alertsRemoveRoster",
     "alerts.mail_intake": "audit.alertsMailIntake",
+    "alerts.mail_server": "audit.alertsMailServer",
+    "alerts.sms_gateway": "audit.alertsSmsGateway",
     "alerts.phone_system": "audit.alertsPhoneSystem",
     "alerts.publish_folder_item": "audit.alertsPublishFolderItem",
     "alerts.withdraw_folder_item": "audit.alertsWithdrawFolderItem",

@@ -1,5 +1,5 @@
-/** Continuous backups, the rehearsals that prove them, unmuting a restored server, and failover drills. */
-import { Suspense, useState } from "react";
+/** Continuous backups, the rehearsals that prove them, and unmuting a restored server. */
+import { useState } from "react";
 import {
     fetchBackupStatus,
     unmuteServer,
@@ -11,7 +11,6 @@ import { Button } from "../../../design/Button.tsx";
 import { formatCount, formatDateTime } from "../../../model/admin/format.ts";
 import { localeOf } from "../../../model/time.ts";
 import { useClient } from "../../ClientContext.ts";
-import { LazyDrills } from "../../parts/LazyDrills.ts";
 import { errorMessage } from "../../errorMessage.ts";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
@@ -73,9 +72,6 @@ export function ContinuityPage() {
                     {!value.muted_restore_ms && !value.paused && <Details status={value} plan={value.plan} />}
                 </div>
             )}
-            <Suspense>
-                <LazyDrills />
-            </Suspense>
             {value && value.rehearsals.length > 0 && <Rehearsals rehearsals={value.rehearsals.slice(0, ROWS_MAX)} />}
             {isUnmuting && (
                 <ActionDialog

@@ -21,14 +21,29 @@ import { ActionDialog } from "../parts/ActionDialog.tsx";
 import { Page } from "../parts/PageLayout.tsx";
 import { Skeleton } from "../parts/List.tsx";
 import { useAdminApi } from "../parts/useAdminApi.ts";
+import { SETTINGS } from "../search.ts";
 import { EmergencyRoomChoice } from "./EmergencyRoomChoice.tsx";
 import { OfficersForm } from "./OfficersForm.tsx";
 import { useServerData } from "../../data/useServerData.ts";
 import { adminApiOf } from "../../../client/admin/admin.ts";
 
-export function SettingsPage() {
+/** Leads to the field that the search has found. */
+function showField(label: string): void {
+    const all = document.querySelectorAll<HTMLElement>(".adm-page :is(label, .lab, h2)");
+    const title = [...all].find((one) => one.textContent === label);
+
+    title?.scrollIntoView({ block: "center" });
+    title?.closest(".field, .switch-row, form")?.querySelector<HTMLElement>("input, select, button")?.focus();
+}
+
+export function SettingsPage({ item }: { item?: string }) {
     const t = useTranslation();
     const { value, failure, set } = useServerData(adminApiOf, ["settings"], (admin) => admin.call("get", "/settings"));
+    const [wanted] = (value && item && Object.hasOwn(SETTINGS, item) && SETTINGS[item]) || [];
+    useEffect(() => {
+        if (wanted) showField(t(wanted));
+    }, [wanted, t]);
+
     return (
         <Page
             title={t("admin.settings")}

@@ -1,28 +1,36 @@
-/** Warnings of authorities: those that wait for an officer, their sources, and earlier ones. */
-import { useState } from "react";
+/** Warnings of authorities: those that wait for an officer, and earlier ones. */
+import { useEffect, useState } from "react";
 import type { Schemas } from "../../../client/alerts/api.ts";
 import { blanksOf, fillBlanks } from "../../../client/alerts/plans.ts";
 import { Button } from "../../../design/Button.tsx";
 import { dateAndTime } from "../../../model/time.ts";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { Link } from "../../Link.tsx";
+import { router } from "../../router.ts";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { AlertHead } from "../AlertCard.tsx";
 import { Page } from "../../parts/Page.tsx";
 import { AudienceField } from "../compose/AudienceField.tsx";
 import { ConfirmButton } from "../../parts/controls.tsx";
 import { useInbox, alertsApiOf } from "../../data/useAlerts.ts";
-import { CapSources } from "./CapSources.tsx";
 import { CAP_SEVERITY_LABELS, STATE_LABELS } from "./labels.ts";
 import { useChoices } from "../../data/alertQueries.ts";
 import { useServerData } from "../../data/useServerData.ts";
 
 const REFRESH_MS = 3_000;
 
+const SOURCES = { page: "admin", section: "warnings" } as const;
+
 export default function WarningsPage() {
     const t = useTranslation();
     const roles = useInbox()?.roles;
-    return <Page title={t("alerts.warnings")}>{roles?.officer || roles?.auditor ? <Warnings /> : <CapSources />}</Page>;
+    // For everybody else, this address only ever had the sources.
+    const seesWarnings = roles?.officer || roles?.auditor;
+    useEffect(() => {
+        if (!seesWarnings) router.go(SOURCES, "replace");
+    }, [seesWarnings]);
+
+    return <Page title={t("alerts.warnings")}>{seesWarnings && <Warnings />}</Page>;
 }
 
 function Warnings() {
@@ -42,7 +50,6 @@ function Warnings() {
                 <ErrorLine error={error} />
                 {cards(value?.waiting)}
             </div>
-            <CapSources />
             <div className="card al-box al-narrow">
                 <h2>{t("incidents.received")}</h2>
                 {from && <Button onClick={() => setFrom(null)}>{t("incidents.latest")}</Button>}

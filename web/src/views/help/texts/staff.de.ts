@@ -40,6 +40,7 @@ export const topics: StaffTopics = {
         pictureAlt: "Ein Alarm mit den Schaltflächen zum Antworten",
         notes: [
             "Bis zum Ende des Alarms können Sie Ihre Antwort unter {shell.alerts} › {alerts.inbox} ändern.",
+            "Auch andere Nachrichten von Alphorn, etwa eine Übergabe oder eine Bitte um Freigabe, stehen unter {alerts.inbox}.",
             "Ohne Verbindung wartet Ihre Antwort auf dem Gerät, und ein Hinweis zeigt, dass sie noch niemand erhalten hat. Gesendet wird sie nur, solange Alphorn offen ist.",
             "Ein stiller Alarm, etwa bei einer Bedrohung, erscheint ohne Ton. Schalten Sie auch Ihr Handy stumm, denn andere Nachrichten und Anrufe klingeln weiterhin.",
             "Ist ein Alarm übersetzt, erhalten Sie ihn in der Sprache, die Sie in den Einstellungen gewählt haben.",
@@ -153,7 +154,7 @@ export const topics: StaffTopics = {
         title: "Ihr Handy hinzufügen",
         intro: "Ein Scan genügt, und Ihr Handy ist samt früheren Nachrichten angemeldet. Sie brauchen dazu einen Computer, an dem Sie angemeldet sind.",
         steps: [
-            "Klicken Sie am Computer unten links auf Ihr Bild und dann auf {shell.settings} › {shell.addPhone}.",
+            "Klicken Sie am Computer unten links auf Ihr Bild und dann auf {shell.reach} › {shell.addPhone}.",
             "Wählen Sie {security.phoneBrowser} oder {security.phoneApp}. Den Notfallordner gibt es nur im Browser.",
             "Scannen Sie den Code mit der Kamera des Handys oder in Element X. Erscheint zuerst ein Code für ein Zertifikat, folgen Sie dessen Anleitung.",
             "Geben Sie am Computer die zwei Ziffern ein, die Ihr Handy zeigt, und wählen Sie {security.allowDevice}. Geben Sie nie Ziffern ein, die Ihnen jemand anderes nennt.",
@@ -170,7 +171,7 @@ export const topics: StaffTopics = {
         intro: "Ihr eigenes Gerät kann Alarme und Anrufe auch melden, wenn Alphorn geschlossen ist.",
         steps: [
             OPEN_SETTINGS,
-            "Öffnen Sie {notifications.ring}",
+            "Öffnen Sie {shell.reach}.",
             {
                 computer:
                     "Schalten Sie {notifications.whenClosed} ein und erlauben Sie Benachrichtigungen. Der Browser muss weiterlaufen.",
@@ -182,7 +183,7 @@ export const topics: StaffTopics = {
             },
         ],
         notes: [
-            "Diese Benachrichtigungen ertönen einmal und brauchen meist das Internet. Wählen Sie für Android auf derselben Seite {notifications.loudCreate}: Ein kritischer Alarm klingelt dann, bis Sie reagieren.",
+            "Diese Benachrichtigungen ertönen einmal und brauchen meist das Internet. Wählen Sie für Android {notifications.makeRing} › {notifications.loudCreate}: Ein kritischer Alarm klingelt dann, bis Sie reagieren.",
             "An einem gemeinsam genutzten Computer klingelt der Browser nur, solange Alphorn offen ist.",
         ],
     },
@@ -190,10 +191,10 @@ export const topics: StaffTopics = {
         title: "Nummern und Stellvertretung eintragen",
         intro: "Wenn Ihre Organisation es eingerichtet hat, erreichen Alarme Sie auch per SMS und Anruf, ganz ohne App.",
         steps: [
-            "Öffnen Sie {shell.alerts} › {alerts.contact}.",
-            "Füllen Sie das Feld {alerts.mobile} aus, falls es angezeigt wird.",
-            "Bestimmen Sie mit {alerts.chooseDeputy}, wer alarmiert werden kann, wenn Sie nicht antworten.",
-            "Wählen Sie {alerts.save} und dann {alerts.testSound}.",
+            "Öffnen Sie {shell.settings} › {shell.reach}.",
+            "Füllen Sie das Feld {alerts.mobile} aus, falls es angezeigt wird, und wählen Sie {alerts.save}.",
+            "Bestimmen Sie unter {alerts.deputy} mit {alerts.chooseDeputy}, wer alarmiert werden kann, wenn Sie nicht antworten.",
+            "Prüfen Sie Ihre Nummern oben in der Liste.",
         ],
         notes: [
             "Ihr Tisch- oder DECT-Telefon tragen Sie in den Einstellungen unter {settings.profile} › {settings.extension} ein. Es wird bei einem Alarm zuerst angerufen.",
@@ -208,7 +209,7 @@ export const topics: StaffTopics = {
             "Prüfen Sie, ob Browser und Programm denselben Code zeigen.",
             "Wählen Sie {ringing.pair}.",
         ],
-        notes: ["Unter {shell.alerts} › {alerts.computers} entfernen Sie einen Computer wieder."],
+        notes: ["Unter {shell.settings} › {shell.reach} entfernen Sie einen Computer wieder."],
     },
     keys: {
         title: "Frühere Nachrichten auf einem neuen Gerät lesen",
@@ -357,7 +358,7 @@ export const topics: StaffTopics = {
         intro: "Sie können Benachrichtigungen pausieren. Dringende und kritische Nachrichten und Alarme kommen trotzdem durch.",
         steps: [
             OPEN_SETTINGS,
-            "Öffnen Sie {settings.notifications}.",
+            "Öffnen Sie {shell.reach}.",
             "Wählen Sie unter {notifications.quiet} eine Dauer oder tägliche Zeiten.",
             {
                 computer:

@@ -40,6 +40,7 @@ export const topics: StaffTopics = {
         pictureAlt: "An alert with its answer buttons",
         notes: [
             "Until the alert ends, you can change your answer under {shell.alerts} › {alerts.inbox}.",
+            "Other messages from Alphorn, such as a handover or a request for approval, are under {alerts.inbox} too.",
             "Without a connection, your answer waits on the device, and a notice says that nobody has received it. It is sent only while Alphorn is open.",
             "A silent alert, such as a lockdown, makes no sound. Mute your phone as well, because other messages and calls still ring.",
             "If an alert has been translated, you get it in the language that you chose in the settings.",
@@ -148,7 +149,7 @@ export const topics: StaffTopics = {
         title: "Add your phone",
         intro: "One scan signs your phone in, with your earlier messages. You need a computer on which you are signed in.",
         steps: [
-            "On the computer, select your picture at the bottom left, then {shell.settings} › {shell.addPhone}.",
+            "On the computer, select your picture at the bottom left, then {shell.reach} › {shell.addPhone}.",
             "Choose {security.phoneBrowser} or {security.phoneApp}. Only the browser has the emergency folder.",
             "Scan the code with the phone’s camera, or in Element X. If a code for a certificate comes first, follow its steps.",
             "On the computer, enter the two digits that your phone shows, and select {security.allowDevice}. Never enter digits that somebody else gives you.",
@@ -165,7 +166,7 @@ export const topics: StaffTopics = {
         intro: "Your own device can notify you of alerts and calls even while Alphorn is closed.",
         steps: [
             OPEN_SETTINGS,
-            "Open {notifications.ring}",
+            "Open {shell.reach}.",
             {
                 computer:
                     "Turn on {notifications.whenClosed}, and allow notifications. The browser has to keep running.",
@@ -177,7 +178,7 @@ export const topics: StaffTopics = {
             },
         ],
         notes: [
-            "These notifications sound once, and usually need the Internet. On Android, select {notifications.loudCreate} on the same page: a critical alert then rings until you respond.",
+            "These notifications sound once, and usually need the Internet. On Android, select {notifications.makeRing} › {notifications.loudCreate}: a critical alert then rings until you respond.",
             "On a shared computer, the browser rings only while Alphorn is open.",
         ],
     },
@@ -185,10 +186,10 @@ export const topics: StaffTopics = {
         title: "Enter your numbers and a deputy",
         intro: "If your organisation has set it up, alerts also reach you by text message and phone call, with no app open.",
         steps: [
-            "Open {shell.alerts} › {alerts.contact}.",
-            "Fill in {alerts.mobile}, if the field is shown.",
-            "Select {alerts.chooseDeputy}. This person can be alerted when you don’t answer.",
-            "Select {alerts.save}, then {alerts.testSound}.",
+            "Open {shell.settings} › {shell.reach}.",
+            "Fill in {alerts.mobile}, if the field is shown, and select {alerts.save}.",
+            "Under {alerts.deputy}, select {alerts.chooseDeputy}. This person can be alerted when you don’t answer.",
+            "Check your numbers in the list at the top.",
         ],
         notes: [
             "Enter your desk or DECT phone in the settings, under {settings.profile} › {settings.extension}. Alerts call it first.",
@@ -203,7 +204,7 @@ export const topics: StaffTopics = {
             "Check that the browser and the program show the same code.",
             "Select {ringing.pair}.",
         ],
-        notes: ["To remove a computer, open {shell.alerts} › {alerts.computers}."],
+        notes: ["To remove a computer, open {shell.settings} › {shell.reach}."],
     },
     keys: {
         title: "Read earlier messages on a new device",
@@ -352,7 +353,7 @@ export const topics: StaffTopics = {
         intro: "You can pause notifications. Urgent and critical messages and alerts still come through.",
         steps: [
             OPEN_SETTINGS,
-            "Open {settings.notifications}.",
+            "Open {shell.reach}.",
             "Under {notifications.quiet}, choose a duration or daily times.",
             {
                 computer:

@@ -40,6 +40,7 @@ export const topics: StaffTopics = {
         pictureAlt: "Une alerte et ses boutons de réponse",
         notes: [
             "Tant que l’alerte est en cours, vous pouvez modifier votre réponse sous {shell.alerts} › {alerts.inbox}.",
+            "Les autres messages d’Alphorn, comme une relève ou une demande de validation, figurent aussi sous {alerts.inbox}.",
             "Sans connexion, votre réponse attend sur l’appareil et un avis indique que personne ne l’a reçue. Elle ne part que si Alphorn est ouvert.",
             "Une alerte silencieuse, par exemple pour un confinement, n’émet aucun son. Mettez aussi votre téléphone en sourdine, car les autres messages et appels sonnent toujours.",
             "Si l’alerte est traduite, vous la recevez dans la langue choisie dans les paramètres.",
@@ -152,7 +153,7 @@ export const topics: StaffTopics = {
         title: "Ajouter votre téléphone",
         intro: "Il suffit de scanner un code pour connecter votre téléphone et y retrouver vos messages. Il vous faut un ordinateur où votre session est ouverte.",
         steps: [
-            "Sur l’ordinateur, cliquez sur votre photo en bas à gauche, puis sur {shell.settings} › {shell.addPhone}.",
+            "Sur l’ordinateur, cliquez sur votre photo en bas à gauche, puis sur {shell.reach} › {shell.addPhone}.",
             "Choisissez {security.phoneBrowser} ou {security.phoneApp}. Le dossier d’urgence n’existe que dans le navigateur.",
             "Scannez le code avec l’appareil photo du téléphone ou dans Element X. Si un code pour un certificat apparaît d’abord, suivez ses instructions.",
             "Sur l’ordinateur, saisissez les deux chiffres affichés par votre téléphone, puis cliquez sur {security.allowDevice}. Ne saisissez jamais des chiffres dictés par quelqu’un d’autre.",
@@ -169,7 +170,7 @@ export const topics: StaffTopics = {
         intro: "Votre appareil personnel peut signaler les alertes et les appels même quand Alphorn est fermé.",
         steps: [
             OPEN_SETTINGS,
-            "Ouvrez {notifications.ring}",
+            "Ouvrez {shell.reach}.",
             {
                 computer:
                     "Activez {notifications.whenClosed} et autorisez les notifications. Le navigateur doit rester lancé.",
@@ -181,7 +182,7 @@ export const topics: StaffTopics = {
             },
         ],
         notes: [
-            "Ces notifications ne sonnent qu’une fois et nécessitent en général Internet. Pour Android, choisissez {notifications.loudCreate} sur la même page : une alerte critique sonne alors jusqu’à ce que vous réagissiez.",
+            "Ces notifications ne sonnent qu’une fois et nécessitent en général Internet. Pour Android, choisissez {notifications.makeRing} › {notifications.loudCreate} : une alerte critique sonne alors jusqu’à ce que vous réagissiez.",
             "Sur un ordinateur partagé, le navigateur ne sonne que si Alphorn est ouvert.",
         ],
     },
@@ -189,10 +190,10 @@ export const topics: StaffTopics = {
         title: "Indiquer vos numéros et votre suppléant",
         intro: "Si votre organisation l’a prévu, les alertes vous parviennent aussi par SMS et par téléphone, sans application.",
         steps: [
-            "Ouvrez {shell.alerts} › {alerts.contact}.",
-            "Remplissez le champ {alerts.mobile}, s’il est affiché.",
-            "Avec {alerts.chooseDeputy}, désignez la personne qui peut être alertée si vous ne répondez pas.",
-            "Choisissez {alerts.save}, puis {alerts.testSound}.",
+            "Ouvrez {shell.settings} › {shell.reach}.",
+            "Remplissez le champ {alerts.mobile}, s’il est affiché, et choisissez {alerts.save}.",
+            "Sous {alerts.deputy}, désignez avec {alerts.chooseDeputy} la personne qui peut être alertée si vous ne répondez pas.",
+            "Vérifiez vos numéros dans la liste en haut de la page.",
         ],
         notes: [
             "Indiquez votre téléphone fixe ou DECT dans les paramètres, sous {settings.profile} › {settings.extension}. Il est appelé en premier.",
@@ -207,7 +208,7 @@ export const topics: StaffTopics = {
             "Vérifiez que le navigateur et l’application affichent le même code.",
             "Cliquez sur {ringing.pair}.",
         ],
-        notes: ["Pour retirer un ordinateur, ouvrez {shell.alerts} › {alerts.computers}."],
+        notes: ["Pour retirer un ordinateur, ouvrez {shell.settings} › {shell.reach}."],
     },
     keys: {
         title: "Lire vos anciens messages sur un nouvel appareil",
@@ -357,7 +358,7 @@ export const topics: StaffTopics = {
         intro: "Vous pouvez suspendre les notifications. Les alertes et messages urgents ou critiques passent quand même.",
         steps: [
             OPEN_SETTINGS,
-            "Ouvrez {settings.notifications}.",
+            "Ouvrez {shell.reach}.",
             "Sous {notifications.quiet}, choisissez une durée ou un horaire quotidien.",
             {
                 computer:

@@ -40,6 +40,7 @@ export const topics: StaffTopics = {
         pictureAlt: "Un allarme con i pulsanti di risposta",
         notes: [
             "Finché l’allarme è in corso, puoi cambiare risposta in {shell.alerts} › {alerts.inbox}.",
+            "In {alerts.inbox} trovi anche gli altri messaggi di Alphorn, come un passaggio di consegne o una richiesta di firma.",
             "Senza connessione la risposta resta in attesa sul dispositivo e un avviso segnala che nessuno l’ha ricevuta. Parte solo se Alphorn è aperto.",
             "Un allarme silenzioso, ad esempio in caso di minaccia, non emette suoni. Silenzia anche il telefono, perché gli altri messaggi e le chiamate suonano comunque.",
             "Se l’allarme è tradotto, lo ricevi nella lingua scelta nelle impostazioni.",
@@ -149,7 +150,7 @@ export const topics: StaffTopics = {
         title: "Aggiungere il tuo telefono",
         intro: "Basta una scansione per accedere dal telefono e ritrovare i tuoi messaggi. Ti serve un computer su cui hai già effettuato l’accesso.",
         steps: [
-            "Sul computer seleziona la tua foto in basso a sinistra, poi {shell.settings} › {shell.addPhone}.",
+            "Sul computer seleziona la tua foto in basso a sinistra, poi {shell.reach} › {shell.addPhone}.",
             "Scegli {security.phoneBrowser} o {security.phoneApp}. La cartella di emergenza c’è solo nel browser.",
             "Scansiona il codice con la fotocamera del telefono o in Element X. Se prima compare un codice per un certificato, segui le sue istruzioni.",
             "Inserisci sul computer le due cifre mostrate dal telefono e seleziona {security.allowDevice}. Non inserire mai cifre dettate da altri.",
@@ -166,7 +167,7 @@ export const topics: StaffTopics = {
         intro: "Il tuo dispositivo personale può avvisarti di allarmi e chiamate anche quando Alphorn è chiuso.",
         steps: [
             OPEN_SETTINGS,
-            "Apri {notifications.ring}",
+            "Apri {shell.reach}.",
             {
                 computer:
                     "Attiva {notifications.whenClosed} e consenti le notifiche. Il browser deve restare in esecuzione.",
@@ -178,7 +179,7 @@ export const topics: StaffTopics = {
             },
         ],
         notes: [
-            "Queste notifiche suonano una sola volta e di solito richiedono Internet. Per Android seleziona {notifications.loudCreate} nella stessa pagina: un allarme critico suonerà finché non reagisci.",
+            "Queste notifiche suonano una sola volta e di solito richiedono Internet. Per Android seleziona {notifications.makeRing} › {notifications.loudCreate}: un allarme critico suonerà finché non reagisci.",
             "Su un computer condiviso il browser suona solo mentre Alphorn è aperto.",
         ],
     },
@@ -186,10 +187,10 @@ export const topics: StaffTopics = {
         title: "Indicare i tuoi numeri e un sostituto",
         intro: "Se la tua organizzazione lo ha previsto, gli allarmi ti raggiungono anche con SMS e telefonate, senza alcuna app.",
         steps: [
-            "Apri {shell.alerts} › {alerts.contact}.",
-            "Compila il campo {alerts.mobile}, se è presente.",
-            "Con {alerts.chooseDeputy} indica chi può essere allertato se non rispondi.",
-            "Seleziona {alerts.save}, poi {alerts.testSound}.",
+            "Apri {shell.settings} › {shell.reach}.",
+            "Compila il campo {alerts.mobile}, se è presente, e seleziona {alerts.save}.",
+            "In {alerts.deputy}, indica con {alerts.chooseDeputy} chi può essere allertato se non rispondi.",
+            "Controlla i tuoi numeri nell’elenco in alto.",
         ],
         notes: [
             "Indica il tuo telefono fisso o DECT nelle impostazioni, in {settings.profile} › {settings.extension}. Viene chiamato per primo.",
@@ -204,7 +205,7 @@ export const topics: StaffTopics = {
             "Controlla che il browser e il programma mostrino lo stesso codice.",
             "Seleziona {ringing.pair}.",
         ],
-        notes: ["Per rimuovere un computer, apri {shell.alerts} › {alerts.computers}."],
+        notes: ["Per rimuovere un computer, apri {shell.settings} › {shell.reach}."],
     },
     keys: {
         title: "Leggere i vecchi messaggi su un nuovo dispositivo",
@@ -353,7 +354,7 @@ export const topics: StaffTopics = {
         intro: "Puoi sospendere le notifiche. Messaggi e allarmi urgenti o critici vengono notificati comunque.",
         steps: [
             OPEN_SETTINGS,
-            "Apri {settings.notifications}.",
+            "Apri {shell.reach}.",
             "In {notifications.quiet} scegli una durata o un orario quotidiano.",
             {
                 computer:

@@ -1,25 +1,24 @@
-/** "Add my phone": the certificate where it is needed, one scan, notifications and a test ring. */
+/** "Add my phone": the certificate where it is needed, one scan, and notifications. */
 import { CircleCheck, Globe, Smartphone } from "lucide-react";
 import { useCallback, useState } from "react";
-import { Failure } from "../../client/failures.ts";
-import { confirmPassword } from "../../client/keyring/passwords.ts";
-import { usesOwnAuthority } from "../../client/ownAuthority.ts";
-import { fetchSignInOptions } from "../../client/session/signInOptions.ts";
-import { Button } from "../../design/Button.tsx";
-import { useStore } from "../../design/useStore.ts";
-import type { TranslationKey } from "../../i18n/i18n.ts";
-import { useClient } from "../ClientContext.ts";
-import { useServerData, wholeClient } from "../data/useServerData.ts";
-import { ErrorLine } from "../ErrorLine.tsx";
-import { Link } from "../Link.tsx";
-import { QrCode } from "../security/QrCode.tsx";
-import { RecoveryKey } from "../security/RecoveryKey.tsx";
-import { securityDialog } from "../security/securityStore.ts";
-import { useAsyncAction } from "../useAsyncAction.ts";
-import { useTranslation } from "../useTranslation.ts";
+import { Failure } from "../../../client/failures.ts";
+import { confirmPassword } from "../../../client/keyring/passwords.ts";
+import { usesOwnAuthority } from "../../../client/ownAuthority.ts";
+import { fetchSignInOptions } from "../../../client/session/signInOptions.ts";
+import { Button } from "../../../design/Button.tsx";
+import { useStore } from "../../../design/useStore.ts";
+import type { TranslationKey } from "../../../i18n/i18n.ts";
+import { useClient } from "../../ClientContext.ts";
+import { useServerData, wholeClient } from "../../data/useServerData.ts";
+import { ErrorLine } from "../../ErrorLine.tsx";
+import { QrCode } from "../../security/QrCode.tsx";
+import { RecoveryKey } from "../../security/RecoveryKey.tsx";
+import { securityDialog } from "../../security/securityStore.ts";
+import { useAsyncAction } from "../../useAsyncAction.ts";
+import { useTranslation } from "../../useTranslation.ts";
 import { PhoneCode, type PhoneKind } from "./PhoneCode.tsx";
-import { PhoneRinging } from "./RingSection.tsx";
-import "../security/security.css";
+import { RingingSteps } from "./RingingSteps.tsx";
+import "../../security/security.css";
 
 interface Reach {
     /** Where phones find the server. Null if it has no sign-in pages, which a scan needs. */
@@ -37,7 +36,7 @@ async function fetchReach(): Promise<Reach> {
     return { origin, hasOwnCertificate: await usesOwnAuthority(origin ?? location.origin) };
 }
 
-export function PhoneSection() {
+export function AddPhone() {
     const t = useTranslation();
     const { state } = useStore(useClient().security);
     const { value: reach, error } = useServerData(wholeClient, ["phone"], fetchReach);
@@ -80,7 +79,7 @@ function Steps({ origin, hasOwnCertificate }: Reach) {
                         {t(kind === "app" ? "security.phoneRingApp" : "security.phoneRingBrowser")}
                     </span>
                 </p>
-                <PhoneRinging isApp={kind === "app"} />
+                {kind === "app" && <RingingSteps />}
             </>
         );
 
@@ -173,7 +172,6 @@ function WithoutScan({ address, hasOwnCertificate }: { address: string; hasOwnCe
                 </div>
             )}
             <ErrorLine error={action.error ?? (key === null ? "security.phoneKeyUnknown" : null)} />
-            <Link to={{ page: "settings", section: "ring" }}>{t("notifications.ring")}</Link>
         </section>
     );
 }

@@ -1,16 +1,16 @@
 /** One attempt to add a phone: the QR code, and the two digits that the phone then shows. */
 import { useEffect, useState, type FormEvent } from "react";
-import { toBase64Url } from "../../client/bytes.ts";
-import { toFailure } from "../../client/failures.ts";
-import { Channel, ChannelEnded } from "../../client/keyring/qrSignIn/channel.ts";
-import { grantSignIn } from "../../client/keyring/qrSignIn/grant.ts";
-import { Button } from "../../design/Button.tsx";
-import { Field } from "../../design/Field.tsx";
-import type { TranslationKey } from "../../i18n/i18n.ts";
-import { useClient } from "../ClientContext.ts";
-import { errorMessage } from "../errorMessage.ts";
-import { QrCode } from "../security/QrCode.tsx";
-import { useTranslation } from "../useTranslation.ts";
+import { toBase64Url } from "../../../client/bytes.ts";
+import { toFailure } from "../../../client/failures.ts";
+import { Channel, ChannelEnded } from "../../../client/keyring/qrSignIn/channel.ts";
+import { grantSignIn } from "../../../client/keyring/qrSignIn/grant.ts";
+import { Button } from "../../../design/Button.tsx";
+import { Field } from "../../../design/Field.tsx";
+import type { TranslationKey } from "../../../i18n/i18n.ts";
+import { useClient } from "../../ClientContext.ts";
+import { errorMessage } from "../../errorMessage.ts";
+import { QrCode } from "../../security/QrCode.tsx";
+import { useTranslation } from "../../useTranslation.ts";
 
 export type PhoneKind = "browser" | "app";
 

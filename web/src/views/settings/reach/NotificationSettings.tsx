@@ -1,22 +1,20 @@
-/** Notification settings. */
+/** When and how messages notify. */
 import { X } from "lucide-react";
 import { useState, type FormEvent } from "react";
-import type { NotificationTopic } from "../../client/notifications/notificationSettings.ts";
-import { Button } from "../../design/Button.tsx";
-import { Field } from "../../design/Field.tsx";
-import { Switch } from "../../design/Switch.tsx";
-import { useStore } from "../../design/useStore.ts";
-import type { TranslationKey } from "../../i18n/i18n.ts";
-import { isQuiet } from "../../model/notifications.ts";
-import { clockTime } from "../../model/time.ts";
-import { useClient } from "../ClientContext.ts";
-import { requestPermission, permission } from "../notifications/permission.ts";
-import { playTone } from "../notifications/sounds.ts";
-import { notificationPreferences } from "../notifications/preferences.ts";
-import { ErrorLine } from "../ErrorLine.tsx";
-import { Link } from "../Link.tsx";
-import { useAsyncAction } from "../useAsyncAction.ts";
-import { useLanguage, useTranslation } from "../useTranslation.ts";
+import type { NotificationTopic } from "../../../client/notifications/notificationSettings.ts";
+import { Button } from "../../../design/Button.tsx";
+import { Field } from "../../../design/Field.tsx";
+import { Switch } from "../../../design/Switch.tsx";
+import { useStore } from "../../../design/useStore.ts";
+import type { TranslationKey } from "../../../i18n/i18n.ts";
+import { isQuiet } from "../../../model/notifications.ts";
+import { clockTime } from "../../../model/time.ts";
+import { useClient } from "../../ClientContext.ts";
+import { playTone } from "../../notifications/sounds.ts";
+import { notificationPreferences } from "../../notifications/preferences.ts";
+import { ErrorLine } from "../../ErrorLine.tsx";
+import { useAsyncAction } from "../../useAsyncAction.ts";
+import { useLanguage, useTranslation } from "../../useTranslation.ts";
 
 const TOPICS: readonly (readonly [NotificationTopic, TranslationKey, TranslationKey | null])[] = [
     ["direct", "notifications.direct", null],
@@ -27,34 +25,12 @@ const TOPICS: readonly (readonly [NotificationTopic, TranslationKey, Translation
 ];
 const HOUR_MS = 60 * 60 * 1000;
 
-export function NotificationSection() {
-    return (
-        <>
-            <ThisDevice />
-            <QuietHoursSettings />
-            <TopicSettings />
-            <Keywords />
-        </>
-    );
-}
-
-function ThisDevice() {
+export function Sounds() {
     const t = useTranslation();
     const { banners, sounds, text } = useStore(notificationPreferences);
-    const may = useStore(permission);
     return (
         <section className="stack">
-            <h3>{t("notifications.device")}</h3>
-            {may === "default" && (
-                <div className="row wrap">
-                    <Button variant="primary" onClick={() => void requestPermission()}>
-                        {t("notifications.allow")}
-                    </Button>
-                    <span className="hint">{t("notifications.askOnce")}</span>
-                </div>
-            )}
-            {may === "denied" && <p className="hint">{t("notifications.denied")}</p>}
-            {may === "none" && <p className="hint">{t("notifications.none")}</p>}
+            <p className="hint">{t("alerts.soundHint")}</p>
             <Switch
                 label={t("notifications.banners")}
                 checked={banners}
@@ -85,12 +61,11 @@ function ThisDevice() {
                     {t("notifications.tonePriority")}
                 </Button>
             </div>
-            <Link to={{ page: "settings", section: "ring" }}>{t("notifications.ringLink")}</Link>
         </section>
     );
 }
 
-function QuietHoursSettings() {
+export function QuietHoursSettings() {
     const t = useTranslation();
     const language = useLanguage();
     const { notificationSettings } = useClient();
@@ -101,7 +76,6 @@ function QuietHoursSettings() {
     const byHand = quiet.until > now.getTime();
     return (
         <section className="stack">
-            <h3>{t("notifications.quiet")}</h3>
             <p className="hint">{t("notifications.quietHint")}</p>
             <Switch label={t("notifications.quietDaily")} checked={quiet.on} onChange={(on) => set({ on })} />
             {quiet.on && (
@@ -147,7 +121,7 @@ function QuietHoursSettings() {
     );
 }
 
-function TopicSettings() {
+export function TopicSettings() {
     const t = useTranslation();
     const { notificationSettings } = useClient();
     const { topics } = useStore(notificationSettings);
@@ -170,7 +144,7 @@ function TopicSettings() {
     );
 }
 
-function Keywords() {
+export function Keywords() {
     const t = useTranslation();
     const { notificationSettings } = useClient();
     const { keywords } = useStore(notificationSettings);
