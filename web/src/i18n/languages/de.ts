@@ -9,7 +9,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../{drills,records,review}.de.json",
         "!../privacy.de.json",
         "!../{move,pictures,recovery,security,settings,notifications}.de.json",
-        "!../{alerts,approvals,audit,onCall,ringing,rosters,sources}.de.json",
+        "!../{alerts,approvals,audit,onCall,problems,ringing,rosters,sources}.de.json",
         "!../{setup,trust}.de.json",
         "!../{calls,callOthers,meetings,telephones}.de.json",
         "!../{deadlines,evidence,folder,incidents}.de.json",

@@ -9,7 +9,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../{drills,records,review}.en.json",
         "!../privacy.en.json",
         "!../{move,pictures,recovery,security,settings,notifications}.en.json",
-        "!../{alerts,approvals,audit,onCall,ringing,rosters,sources}.en.json",
+        "!../{alerts,approvals,audit,onCall,problems,ringing,rosters,sources}.en.json",
         "!../{setup,trust}.en.json",
         "!../{calls,callOthers,meetings,telephones}.en.json",
         "!../{deadlines,evidence,folder,incidents}.en.json",

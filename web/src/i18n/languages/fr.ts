@@ -9,7 +9,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../{drills,records,review}.fr.json",
         "!../privacy.fr.json",
         "!../{move,pictures,recovery,security,settings,notifications}.fr.json",
-        "!../{alerts,approvals,audit,onCall,ringing,rosters,sources}.fr.json",
+        "!../{alerts,approvals,audit,onCall,problems,ringing,rosters,sources}.fr.json",
         "!../{setup,trust}.fr.json",
         "!../{calls,callOthers,meetings,telephones}.fr.json",
         "!../{deadlines,evidence,folder,incidents}.fr.json",

@@ -9,7 +9,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../{drills,records,review}.it.json",
         "!../privacy.it.json",
         "!../{move,pictures,recovery,security,settings,notifications}.it.json",
-        "!../{alerts,approvals,audit,onCall,ringing,rosters,sources}.it.json",
+        "!../{alerts,approvals,audit,onCall,problems,ringing,rosters,sources}.it.json",
         "!../{setup,trust}.it.json",
         "!../{calls,callOthers,meetings,telephones}.it.json",
         "!../{deadlines,evidence,folder,incidents}.it.json",
