@@ -225,8 +225,8 @@ async function failover({ server: demo, browser }) {
     }
 
     await press(page, "Server A stoppen");
-    await until("server A is down", () => isDown(demo.url));
     await page.getByText("Server A ist offline").first().waitFor();
+    await until("server A is down", () => isDown(demo.url));
     await read(page, /ausgefallen/);
     await followLink(page);
     await say(page, "Is anybody there?");
