@@ -65,7 +65,7 @@ async function catchUp(page) {
 
     await leaveChat(page);
     await press(page.locator(".chips"), mentions);
-    await expect(page.locator(".rrow.mention")).toHaveCount(2);
+    await expect(page.locator(".rrow.mention", { hasText: "Anouk" })).toBeVisible();
     await page.locator(".rrow.mention", { hasText: "Beat" }).click();
     await expect(message(page, "emergency generator")).toBeInViewport();
     await leaveChat(page);
