@@ -15,6 +15,7 @@ import type adminMoveIn from "./adminMoveIn.en.json";
 import type adminNodes from "./adminNodes.en.json";
 import type adminOperation from "./adminOperation.en.json";
 import type adminPeople from "./adminPeople.en.json";
+import type adminProviders from "./adminProviders.en.json";
 import type adminPush from "./adminPush.en.json";
 import type adminReadiness from "./adminReadiness.en.json";
 import type adminRecovery from "./adminRecovery.en.json";
@@ -92,6 +93,7 @@ export interface Catalogue {
     adminNodes: typeof adminNodes;
     adminOperation: typeof adminOperation;
     adminPeople: typeof adminPeople;
+    adminProviders: typeof adminProviders;
     adminPush: typeof adminPush;
     adminReadiness: typeof adminReadiness;
     adminRecovery: typeof adminRecovery;
