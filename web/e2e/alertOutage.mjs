@@ -1,6 +1,6 @@
 // An alert while the log has no majority. `continuity.mjs` runs this.
 import { execFileSync } from "node:child_process";
-import { signIn } from "./harness.mjs";
+import { signIn, until } from "./harness.mjs";
 import { look } from "./look.mjs";
 
 const button = (page, name) => page.getByRole("button", { name }).last();
@@ -53,6 +53,10 @@ export async function alertWithoutMajority({ cluster, browser }) {
     await look(desk, "outage-board");
 
     for (const at of [1, 2]) cluster.node(at).thawLog();
-    await phone.getByText("Raised during an outage").first().waitFor();
+    await until("the alert is in the room that other apps show", async () => {
+        const headers = { Authorization: `Bearer ${nurse.token}` };
+        const sync = await fetch(`${cluster.node(1).direct}/_matrix/client/v3/sync`, { headers });
+        return (await sync.text()).includes("Raised during an outage");
+    });
     return `shown on another node after ${shownMs} ms`;
 }

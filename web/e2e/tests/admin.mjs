@@ -355,7 +355,7 @@ export const tests = {
         await a.getByText("Planners create rotas").waitFor();
         await a.goBack();
         await search.fill("hotline");
-        await lookAtBothWidths(a, "admin-search");
+        await look(a, "admin-search");
         await accessible(a, "admin-search");
         await search.press("ArrowDown");
         await a.keyboard.press("Enter");

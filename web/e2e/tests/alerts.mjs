@@ -225,9 +225,9 @@ async function scene({ server, browser }) {
     await button(desk, "Withdraw").click();
     await button(desk.getByRole("dialog"), "Withdraw").click();
     await phone.getByRole("alertdialog").waitFor({ state: "detached" });
-    await phone.getByText("DRILL - WITHDRAWN").first().waitFor();
     const withdrawal = phone.getByRole("region", { name: "Widerrufen" });
     await withdrawal.getByText("Code team: Lobby").waitFor();
+    await withdrawal.getByText("ÜBUNG").first().waitFor();
     await look(phone, "alerts-withdrawn");
     await button(withdrawal, "Verstanden").click();
     await withdrawal.waitFor({ state: "detached" });

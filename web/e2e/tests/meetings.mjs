@@ -251,9 +251,8 @@ export const tests = {
         await lookAtBothWidths(a, "meeting-alert");
         await button(a, "Open a meeting");
         await passLobby(a);
-        await b.getByRole("link", { name: "Chats" }).first().click();
-        await b.click('.rrow:has-text("Flood")');
-        await b.click('.msg a[href*="/#/meet/"]');
+        await b.click('.rail a:has-text("Alerts"):has(.badge)');
+        await button(b, "Join the meeting");
         await passLobby(b);
         await hearEachOther(a, b, "about the flood");
     }),

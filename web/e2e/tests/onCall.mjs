@@ -59,7 +59,7 @@ async function swap(desk, phone) {
     await press(desk, "Swap a shift");
     await field(desk, "Your shift").selectOption({ index: 1 });
     await submit(desk, "Send request");
-    await open(phone, /^Alarme$/);
+    await open(phone, /^Alarme/);
     await open(phone, "Pikett");
     await press(phone, "Adresse erstellen");
     assert.match(

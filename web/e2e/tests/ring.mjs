@@ -1,6 +1,6 @@
 // "How I am reached", its test, the notices of the alert service, and the administrator's list of people whom nothing reaches.
 import assert from "node:assert/strict";
-import { signIn, until } from "../harness.mjs";
+import { inOrganisation, signIn, until } from "../harness.mjs";
 import { lookAtBothWidths } from "../look.mjs";
 import { expect } from "../signs.mjs";
 import { accessible } from "./accessibility.mjs";
@@ -37,43 +37,45 @@ export const tests = {
         await phone.body.cancel();
     },
 
-    "the test rings, and its notice is under My alerts instead of in a chat": async ({ server, browser }) => {
-        const anna = await server.person("anna");
-        await server.person("beat", { shown: "Beat Lüthi" });
-        const ask = await server.as(anna);
-        const { room_id: namesake } = await ask("POST", "/createRoom", { name: "Alerts" });
-        const page = await browser.visit(server);
-        await signIn(page, anna);
-        await page.evaluate(watchSiren);
-        await page.click(".rail .me:is(button)");
-        await page.getByRole("menuitem", { name: "How I am reached" }).click();
+    "the test rings, and its notice is under My alerts instead of in a chat": inOrganisation(
+        async ({ server, browser }) => {
+            const anna = await server.person("anna");
+            await server.person("beat", { shown: "Beat Lüthi" });
+            const ask = await server.as(anna);
+            const { room_id: namesake } = await ask("POST", "/createRoom", { name: "Alerts" });
+            const page = await browser.visit(server);
+            await signIn(page, anna);
+            await page.evaluate(watchSiren);
+            await page.click(".rail .me:is(button)");
+            await page.getByRole("menuitem", { name: "How I am reached" }).click();
 
-        await page.click('summary:has-text("Deputy")');
-        await page.getByRole("button", { name: "Choose a deputy" }).click();
-        await page.getByRole("option", { name: "Beat Lüthi" }).click();
-        await page.waitForSelector('summary:has-text("Deputy"):has-text("Beat Lüthi")');
-        await accessible(page, "reach");
-        await lookAtBothWidths(page, "reach");
+            await page.click('summary:has-text("Deputy")');
+            await page.getByRole("button", { name: "Choose a deputy" }).click();
+            await page.getByRole("option", { name: "Beat Lüthi" }).click();
+            await page.waitForSelector('summary:has-text("Deputy"):has-text("Beat Lüthi")');
+            await accessible(page, "reach");
+            await lookAtBothWidths(page, "reach");
 
-        await page.getByRole("button", { name: "Send a test" }).click();
-        await page.waitForFunction(() => globalThis.sounding());
-        await expect(page.locator('.rail a:has-text("Alerts") .badge')).toHaveText("1");
-        await expect(page).toHaveTitle("(1) Alphorn");
-        await page.click('.rail a:has-text("Chats")');
-        await expect(page.locator(".rrow")).toHaveText([/Alerts/]);
-        await expect(page.locator(".rail .badge")).toHaveCount(1);
+            await page.getByRole("button", { name: "Send a test" }).click();
+            await page.waitForFunction(() => globalThis.sounding());
+            await expect(page.locator('.rail a:has-text("Alerts") .badge')).toHaveText("1");
+            await expect(page).toHaveTitle("(1) Alphorn");
+            await page.click('.rail a:has-text("Chats")');
+            await expect(page.locator(".rrow")).toHaveText([/Alerts/]);
+            await expect(page.locator(".rail .badge")).toHaveCount(1);
 
-        const hidden = (await ask("GET", "/joined_rooms")).joined_rooms.find((id) => id !== namesake);
-        await page.goto(`${server.url}/chats/${encodeURIComponent(hidden)}`);
-        await page.waitForURL("**/alerts/inbox");
-        await page.waitForSelector('article:has-text("New notice"):has-text("this device rings")');
-        await expect(page.locator(".rail .badge")).toHaveCount(0);
-        await accessible(page, "notices");
-        await lookAtBothWidths(page, "notices");
+            const hidden = (await ask("GET", "/joined_rooms")).joined_rooms.find((id) => id !== namesake);
+            await page.goto(`${server.url}/chats/${encodeURIComponent(hidden)}`);
+            await page.waitForURL("**/alerts/inbox");
+            await page.waitForSelector('article:has-text("New notice"):has-text("this device rings")');
+            await expect(page.locator(".rail .badge")).toHaveCount(0);
+            await accessible(page, "notices");
+            await lookAtBothWidths(page, "notices");
 
-        await page.click('.rail a:has-text("Chats")');
-        await page.click('.rail a:has-text("Alerts")');
-        await page.getByText("Earlier notices").click();
-        await page.locator("details").getByText("this device rings").waitFor();
-    },
+            await page.click('.rail a:has-text("Chats")');
+            await page.click('.rail a:has-text("Alerts")');
+            await page.getByText("Earlier notices").click();
+            await page.locator("details").getByText("this device rings").waitFor();
+        },
+    ),
 };

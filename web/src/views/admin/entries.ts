@@ -1,8 +1,8 @@
 /** The entries of the administration, in the order of daily use, and the pages of each. */
 import {
     Activity,
-    BellRing,
     DatabaseBackup,
+    Megaphone,
     MessagesSquare,
     RadioTower,
     ScrollText,
@@ -63,7 +63,7 @@ const ENTRIES: readonly Entry[] = [
     },
     {
         label: "shell.alerts",
-        icon: BellRing,
+        icon: Megaphone,
         tabs: [
             { section: "alert-roles", label: "alerts.roles", alsoFor: ["alerts"] },
             { section: "places", label: "alerts.places", alsoFor: ["alerts"] },

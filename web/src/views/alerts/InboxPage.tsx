@@ -10,7 +10,7 @@ import { SignalsButton } from "./integrations/SignalsButton.tsx";
 import { useInbox, useSeen } from "../data/useAlerts.ts";
 import { HelpStatus } from "./HelpStatus.tsx";
 import { Recording } from "./ListenButton.tsx";
-import { EarlierNotices, Notice, useNotices } from "./Notices.tsx";
+import { EarlierNotices, FreshNotices, useNotices } from "./Notices.tsx";
 import { StaleNote } from "./offline/AsOf.tsx";
 import { useAnswerButton, useStaleSince } from "./offline/useAnswer.ts";
 
@@ -33,9 +33,7 @@ export function InboxPage() {
                 <EmptyState title={t("alerts.none")}>{t("alerts.noneText")}</EmptyState>
             )}
             {cards(false)}
-            {fresh.map((notice) => (
-                <Notice key={notice.id} notice={notice} isNew />
-            ))}
+            <FreshNotices notices={fresh} />
             <EarlierNotices notices={earlier} />
             {cards(true)}
         </Page>

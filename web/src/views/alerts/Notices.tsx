@@ -1,5 +1,5 @@
 /** What the alert service tells this user besides alerts. Showing the page marks all its messages as read. */
-import { useEffect, useState } from "react";
+import { useEffect, useRef, useState } from "react";
 import type { ServiceMessage } from "../../client/alerts/notices.ts";
 import { Button } from "../../design/Button.tsx";
 import { useStore } from "../../design/useStore.ts";
@@ -14,33 +14,58 @@ import { useLanguage, useTranslation } from "../useTranslation.ts";
 
 /** Notices stay new until the page is left. */
 export function useNotices(): { fresh: ServiceMessage[]; earlier: ServiceMessage[] } {
-    const store = useServiceMessages();
-    const { all, isSearching } = useStore(store);
+    const notices = useStore(useServiceMessages()).all.filter(({ card }) => !card);
     const [wereUnread, setWereUnread] = useState<readonly string[]>([]);
-    const added = all.filter(({ id, isUnread }) => isUnread && !wereUnread.includes(id));
+    const added = notices.filter(({ id, isUnread }) => isUnread && !wereUnread.includes(id));
     if (added.length > 0) setWereUnread([...wereUnread, ...added.map(({ id }) => id)]);
 
-    const newestUnread = all.find(({ isUnread }) => isUnread)?.id;
-    useEffect(() => {
-        if (!newestUnread || isSearching) return undefined;
-
-        const markRead = (): void => {
-            if (document.visibilityState === "visible" && document.hasFocus())
-                store.markRead().catch(logged("notices"));
-        };
-        markRead();
-        addEventListener("focus", markRead);
-        return () => removeEventListener("focus", markRead);
-    }, [store, newestUnread, isSearching]);
-
-    const notices = all.filter(({ card }) => !card);
     return {
         fresh: notices.filter(({ id }) => wereUnread.includes(id)),
         earlier: notices.filter(({ id }) => !wereUnread.includes(id)),
     };
 }
 
-export function Notice({ notice, isNew }: { notice: ServiceMessage; isNew?: boolean }) {
+/** Open alerts can push notices off the screen, so they are only read when the last one has been on it. */
+export function FreshNotices({ notices }: { notices: readonly ServiceMessage[] }) {
+    const store = useServiceMessages();
+    const { all, isSearching } = useStore(store);
+    const list = useRef<HTMLDivElement>(null);
+    const newestUnread = all.find(({ isUnread }) => isUnread)?.id;
+    const count = notices.length;
+
+    useEffect(() => {
+        if (!newestUnread || isSearching) return undefined;
+
+        let wasShown = count === 0;
+        const markRead = (): void => {
+            if (wasShown && document.visibilityState === "visible" && document.hasFocus())
+                store.markRead().catch(logged("notices"));
+        };
+        const observer = new IntersectionObserver((seen) => {
+            wasShown = seen.some(({ isIntersecting }) => isIntersecting);
+            markRead();
+        });
+
+        if (list.current?.lastElementChild) observer.observe(list.current.lastElementChild);
+        markRead();
+        addEventListener("focus", markRead);
+        return () => {
+            observer.disconnect();
+            removeEventListener("focus", markRead);
+        };
+    }, [store, newestUnread, isSearching, count]);
+
+    if (count === 0) return null;
+    return (
+        <div ref={list} className="al-form">
+            {notices.map((notice) => (
+                <Notice key={notice.id} notice={notice} isNew />
+            ))}
+        </div>
+    );
+}
+
+function Notice({ notice, isNew }: { notice: ServiceMessage; isNew?: boolean }) {
     const t = useTranslation();
     const language = useLanguage();
     return (
