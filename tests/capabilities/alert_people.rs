@@ -12,6 +12,7 @@ mod offline;
 mod outage;
 mod reach;
 mod readiness;
+mod saved_providers;
 mod text_replies;
 
 use alphorn_tests::alerts::{

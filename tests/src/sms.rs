@@ -53,7 +53,8 @@ struct State {
 
 /// A gateway, which runs until it is dropped.
 pub struct SmsGateway {
-    address: SocketAddr,
+    /// The address on which it listens.
+    pub address: SocketAddr,
     state: Arc<Mutex<State>>,
     task: JoinHandle<()>,
 }

@@ -6,6 +6,7 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use tokio::{
     io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader},
     net::{TcpListener, TcpStream},
@@ -13,7 +14,7 @@ use tokio::{
 
 use crate::sms::Behaviour;
 
-/// Addresses that contain this are refused permanently.
+/// Addresses and passwords that contain this are refused permanently.
 pub const REFUSED: &str = "refused";
 
 /// After an address that contains this, the server never responds on that connection again.
@@ -95,6 +96,11 @@ impl Drop for SmtpServer {
     }
 }
 
+fn has_refused_password(command: &str) -> bool {
+    let credentials = BASE64_STANDARD.decode(command.rsplit(' ').next().unwrap_or_default());
+    String::from_utf8_lossy(&credentials.unwrap_or_default()).contains(REFUSED)
+}
+
 /// Specification: RFC 5321, and RFC 4954 for `AUTH`.
 async fn converse(stream: TcpStream, state: &Mutex<State>) -> io::Result<()> {
     let (reader, mut writer) = stream.into_split();
@@ -112,6 +118,7 @@ async fn converse(stream: TcpStream, state: &Mutex<State>) -> io::Result<()> {
             "MAIL" if behaviour == Behaviour::Throttle => "432 4.3.2 Concurrent connections limit exceeded",
             "MAIL" if behaviour == Behaviour::Refuse => "554 5.2.2 mailbox full; chat@example.org",
             "EHLO" => "250-mail.test\r\n250 AUTH PLAIN XOAUTH2",
+            "AUTH" if has_refused_password(&line) => "535 5.7.8 a refused password is not accepted",
             "AUTH" => "235 welcome",
             "RCPT" if line.contains(REFUSED) => "550 no such person",
             "RCPT" if line.contains(STALLED) => std::future::pending().await,

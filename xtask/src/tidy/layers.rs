@@ -180,7 +180,7 @@ const LAYERS: &[Layer] = &[
         never: &[DATABASE, CLIENT_API_TYPES],
     },
     feature("alphorn-account-moves", &[CORE, &["alphorn-federation"]]),
-    feature("alphorn-admin", &[CORE]),
+    feature("alphorn-admin", &[CORE, &["alphorn-mail"]]),
     feature(
         "alphorn-alerts",
         &[

@@ -1,9 +1,14 @@
 //! A mail server as a provider.
 
-use alphorn_mail::{MailError, Mailer};
+use std::sync::Arc;
+
+use alphorn_mail::{MailError, Mailer, config::Email};
 use futures_util::{FutureExt as _, TryFutureExt as _, future::BoxFuture};
 
 use crate::provider::{Envelope, Pace, Provider, ProviderError};
+
+/// What a mailbox of Exchange Online allows.
+const EXCHANGE_CONNECTIONS_MAX: u16 = 3;
 
 /// A mail server.
 pub struct MailProvider {
@@ -12,7 +17,7 @@ pub struct MailProvider {
     /// The name that officers see.
     pub name: String,
     /// Its client.
-    pub mailer: Mailer,
+    pub mailer: Arc<Mailer>,
     /// Its limits.
     pub pace: Pace,
 }
@@ -50,6 +55,18 @@ impl Provider for MailProvider {
 
     fn check(&self) -> Option<BoxFuture<'_, Result<(), ProviderError>>> {
         Some(self.mailer.check().map_err(provider_error).boxed())
+    }
+}
+
+/// Returns how fast a mail server takes e-mail.
+#[must_use]
+pub fn pace(email: &Email) -> Pace {
+    Pace {
+        parallel_max: email
+            .max_connections
+            .or(email.is_exchange_online().then_some(EXCHANGE_CONNECTIONS_MAX)),
+        per_minute_max: email.per_minute_max(),
+        ..Pace::default()
     }
 }
 

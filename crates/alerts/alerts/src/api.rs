@@ -12,6 +12,7 @@ mod lifecycle;
 pub mod meetings;
 mod phone_system;
 mod places;
+mod providers;
 mod readiness;
 pub mod request;
 mod role_holders;
@@ -42,6 +43,7 @@ fn api(parts: &Parts) -> ApiBuilder {
         role_holders::add,
         channels::add,
         phone_system::add,
+        providers::add,
         desktops::add,
         desktop_calls::add,
         places::add,

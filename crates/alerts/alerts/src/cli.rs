@@ -2,6 +2,7 @@
 
 use crate::arguments::{AlertCommand, AlertRequest};
 use crate::phone_setup::{CONTROL_PATH, TestCallResult};
+use crate::provider_setup::{self, SavedProviderTest};
 use alphorn_alert_channels::{
     phone_numbers::parse_number,
     provider::{Provider as _, ProviderError, test_message},
@@ -10,6 +11,7 @@ use alphorn_config::Config;
 use alphorn_host::control::{Operation, client, execute};
 use alphorn_host::output::Output;
 use alphorn_host::show::{is, items, table, text, timestamp};
+use alphorn_mail::config::Email;
 use alphorn_model::alert::Channel;
 use alphorn_model::{SystemEntropy, phone};
 use anyhow::Context as _;
@@ -62,22 +64,26 @@ pub fn execute_on_server<R: Operation>(config: &Config, request: R) -> anyhow::R
 }
 
 async fn test(config: &Config, output: Output, to: &str) -> anyhow::Result<()> {
-    let (channel, route, to) = if to.contains('@') {
-        (Channel::Email, email_route(config)?, to.to_owned())
-    } else {
-        let number = phone::parse(to, config.section::<AlertsConfig>().country_code());
-        (
-            Channel::Sms,
-            sms_route(config)?,
-            number.context("expected an e-mail address, or a number such as +41795550102")?,
-        )
-    };
+    let is_address = to.contains('@');
+    let (channel, route) =
+        if is_address { (Channel::Email, email_route(config)?) } else { (Channel::Sms, sms_route(config)?) };
+
+    let is_in_file =
+        if is_address { config.section::<Email>().server.is_some() } else { !route.providers.is_empty() };
+    let mut results = Vec::from_iter(if is_in_file { None } else { test_saved(config, to).await? });
     anyhow::ensure!(
-        !route.providers.is_empty(),
-        "no provider is configured for this kind of address; if the server runs with --config, name the same file"
+        !(results.is_empty() && route.providers.is_empty()),
+        "no provider is configured for this kind of address; if the server runs with --config, name the same file; one from \
+         the page \"Channels\" needs a running server"
     );
-    let mut results = Vec::new();
+
     for provider in &route.providers {
+        let to = if is_address {
+            to.to_owned()
+        } else {
+            phone::parse(to, config.section::<AlertsConfig>().country_code())
+                .context("expected an e-mail address, or a number such as +41795550102")?
+        };
         let error = provider
             .send(&test_message(&SystemEntropy, config.section::<AlertsConfig>().language, &to))
             .await
@@ -90,6 +96,18 @@ async fn test(config: &Config, output: Output, to: &str) -> anyhow::Result<()> {
         results.push(test_result(provider.name(), error));
     }
     print_tests(output, &results)
+}
+
+/// Only a running server knows the provider that an administrator has entered.
+async fn test_saved(config: &Config, to: &str) -> anyhow::Result<Option<Value>> {
+    if !matches!(client::connect(&config.data_dir).await, Ok(Some(_))) {
+        return Ok(None);
+    }
+
+    let (folder, to) = (config.data_dir.clone(), to.to_owned());
+    let ask = move || client::ask_server(&folder, provider_setup::CONTROL_PATH, &to);
+    let test: Option<SavedProviderTest> = serde_json::from_value(tokio::task::spawn_blocking(ask).await??)?;
+    Ok(test.map(|test| test_result(&test.name, test.error.map(ProviderError::Refused))))
 }
 
 async fn test_call(config: &Config, output: Output, to: &str) -> anyhow::Result<()> {

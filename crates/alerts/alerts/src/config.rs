@@ -1,6 +1,6 @@
 //! The section `[alerts]`.
 
-mod check;
+pub(crate) mod check;
 pub(crate) mod voice;
 
 use std::path::PathBuf;
@@ -39,10 +39,10 @@ pub struct AlertsConfig {
     pub(crate) webhook_internal_hosts: Vec<String>,
     /// PEM file with additional certificate authorities that are trusted for outgoing webhooks.
     pub(crate) webhook_ca_file: Option<PathBuf>,
-    /// Whether administrators can connect a phone system and open the port for e-mail in the web client or through the API.
-    /// Existing connections stay, and can be removed.
+    /// Whether administrators can enter a mail server, an SMS gateway and a phone system, and open the port for e-mail, in the
+    /// web client or through the API. Existing connections stay, and can be removed.
     pub(crate) allow_device_setup: bool,
-    /// SMS gateways with an HTTP API, in the order of preference.
+    /// SMS gateways with an HTTP API, in the order of preference. Without any, administrators can enter one on the page "Channels".
     pub(crate) sms_gateways: Vec<SmsGateway>,
     /// A second mail server, which sends alerts if that of `[email]` fails.
     pub(crate) fallback_email: Email,
@@ -58,17 +58,15 @@ impl AlertsConfig {
 
     /// The country of phone numbers in national format.
     pub fn country_code(&self) -> Option<u16> {
-        let only_country = || {
-            let mut codes = self
-                .sms_prefixes
-                .iter()
-                .chain(&self.voice.prefixes)
-                .map(|prefix| phone::country_code_of(prefix));
-            let first = codes.next()?;
-            first.filter(|_| codes.all(|code| code == first))
-        };
-        self.country_code.or_else(only_country)
+        self.country_code.or_else(|| only_country(self.sms_prefixes.iter().chain(&self.voice.prefixes)))
     }
+}
+
+/// Returns the country code of the beginnings of numbers, if all have the same.
+pub(crate) fn only_country<'a>(prefixes: impl Iterator<Item = &'a String>) -> Option<u16> {
+    let mut codes = prefixes.map(|prefix| phone::country_code_of(prefix));
+    let first = codes.next()?;
+    first.filter(|_| codes.all(|code| code == first))
 }
 
 impl Default for AlertsConfig {

@@ -63,7 +63,7 @@ pub(crate) fn provider_states(
 }
 
 /// Mail servers quote addresses, which must be neither stored nor logged.
-fn error_text(error: &impl ToString) -> String {
+pub(crate) fn error_text(error: &impl ToString) -> String {
     let words: Vec<_> = error
         .to_string()
         .split_whitespace()

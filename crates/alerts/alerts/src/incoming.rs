@@ -215,7 +215,7 @@ impl Switchboard {
 
     /// Phone systems present outside numbers as they would be dialled, and some without the plus sign.
     fn normalise(&self, settings: &SipSettings, number: &str) -> String {
-        let parse = |text: &str| parse_number(text, self.alerts.settings.country_code).ok();
+        let parse = |text: &str| parse_number(text, self.alerts.settings.country_code()).ok();
         let outside = |prefix: Option<&str>, start: &str| {
             let rest = number.strip_prefix(prefix.filter(|digits| !digits.is_empty())?)?;
             parse(&format!("{start}{rest}")).filter(|number| number.starts_with('+'))
@@ -228,7 +228,7 @@ impl Switchboard {
     }
 
     async fn owners(&self, number: String) -> Result<Vec<String>, Refusal> {
-        let country_code = self.alerts.settings.country_code;
+        let country_code = self.alerts.settings.country_code();
         self.alerts.read(move |reader| Ok(PhoneBook::read(reader, country_code)?.owners(&number))).await
     }
 

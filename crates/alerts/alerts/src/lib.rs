@@ -45,6 +45,8 @@ mod phone_setup;
 pub mod plan;
 mod preview;
 pub mod principal;
+mod provider_setup;
+mod providers;
 mod push;
 pub mod queries;
 mod reach;

@@ -221,11 +221,11 @@ pub(crate) fn numbers(
 
 /// Returns an extension or a number in international format, if the channel may use it.
 pub(crate) fn allowed_number(settings: &Settings, channel: Channel, text: &str) -> Result<String, Cause> {
-    let number = parse_number(text, settings.country_code).map_err(|_| Cause::UnusableAddress)?;
+    let number = parse_number(text, settings.country_code()).map_err(|_| Cause::UnusableAddress)?;
     let is_allowed = match channel {
         Channel::Voice => settings.voice.systems.iter().any(|system| system.allows(&number)),
         _ if !number.starts_with('+') => return Err(Cause::UnusableAddress),
-        _ => settings.sms_prefixes.iter().any(|prefix| number.starts_with(prefix)),
+        _ => settings.allows_sms(&number),
     };
     is_allowed.then_some(number).ok_or(Cause::NumberNotAllowed)
 }

@@ -156,7 +156,7 @@ impl Alerts {
         if !system.is_set_up() {
             return Ok(None);
         }
-        let to = parse_number(number, self.settings.country_code)
+        let to = parse_number(number, self.settings.country_code())
             .map_err(|error| Refusal::invalid_param(error.to_string()))?;
         if !system.allows(&to) {
             return Ok(Some(TestCallResult {

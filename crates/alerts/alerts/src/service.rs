@@ -10,6 +10,7 @@ use alphorn_egress::Egress;
 use alphorn_emergency_journal::AlertSender;
 use alphorn_engine::{Engine, ReadError, budget::Caller};
 use alphorn_http::{App, SignInRules, federation::Federation};
+use alphorn_mail::form::MailServerSettings;
 use alphorn_meetings::Meetings;
 use alphorn_model::{
     Aggregate, Fact, OwnedUserId, Refusal, RoomVersionId, UserId,
@@ -20,6 +21,10 @@ use alphorn_store::Reader;
 use alphorn_worker::clock::Instant;
 use tokio::sync::{Mutex, watch};
 
+use crate::providers::{
+    slot::{ProviderForm as _, Slot},
+    sms_form::SmsGatewaySettings,
+};
 use crate::{conferences::ConferenceHooks, copies::Copies, desktop_hub::Hub, link::LinkKey};
 
 /// The configuration of alerts.
@@ -38,19 +43,23 @@ pub struct Settings {
     pub email: Route,
     /// How text messages are sent.
     pub sms: Route,
-    /// Text messages are sent only to numbers that start with one of these.
-    pub sms_prefixes: Vec<String>,
-    /// How gateways report replies and delivery.
-    pub sms_callbacks: Vec<SmsCallback>,
+    /// The mail server that administrators enter.
+    pub(crate) mail_slot: Arc<Slot<MailServerSettings>>,
+    /// The SMS gateway that administrators enter.
+    pub(crate) sms_slot: Arc<Slot<SmsGatewaySettings>>,
+    /// The beginnings of the numbers to which the configuration allows text messages.
+    pub(crate) sms_prefixes: Vec<String>,
+    /// How the gateways of the configuration report replies and delivery.
+    pub(crate) sms_callbacks: Vec<SmsCallback>,
     /// How people are called.
     pub voice: Voice,
-    /// The country code for numbers in national format, such as `41`.
-    pub country_code: Option<u16>,
+    /// The country code of the configuration.
+    pub(crate) country_code: Option<u16>,
     /// The client for outgoing webhooks and CAP feeds.
     pub webhook_egress: Egress,
     /// The copies of the other sites.
     pub(crate) copies: Copies,
-    /// Whether the API can connect a phone system and open the port for e-mail.
+    /// Whether the API can connect providers and open the port for e-mail.
     pub allows_device_setup: bool,
 }
 
@@ -187,7 +196,7 @@ impl Alerts {
 }
 
 impl Settings {
-    /// Checks that the API can connect a phone system or open the port for e-mail.
+    /// Checks that the API can connect a provider or open the port for e-mail.
     ///
     /// # Errors
     /// If the configuration forbids it.
@@ -196,8 +205,33 @@ impl Settings {
             return Ok(());
         }
         Err(Refusal::forbidden(
-            "this server connects no phone system or device, because `alerts.allow_device_setup` is off",
+            "this server connects no provider or device, because `alerts.allow_device_setup` is off",
         ))
+    }
+
+    /// The country code for numbers in national format, such as `41`.
+    pub fn country_code(&self) -> Option<u16> {
+        self.country_code.or_else(|| self.sms_slot.in_force()?.client.country_code)
+    }
+
+    /// Returns true if the configuration does not rule out a number, or all numbers with this beginning.
+    pub(crate) fn file_allows_sms(&self, number: &str) -> bool {
+        self.sms_prefixes.is_empty() || self.sms_prefixes.iter().any(|prefix| number.starts_with(prefix))
+    }
+
+    /// Returns true if text messages may be sent to a number.
+    pub(crate) fn allows_sms(&self, number: &str) -> bool {
+        let has = |prefixes: &[String]| prefixes.iter().any(|prefix| number.starts_with(prefix));
+        match self.sms_slot.in_force() {
+            Some(entered) => has(entered.form.prefixes()) && self.file_allows_sms(number),
+            None => has(&self.sms_prefixes),
+        }
+    }
+
+    /// How the gateways report replies and delivery.
+    pub(crate) fn sms_callbacks(&self) -> Vec<SmsCallback> {
+        let saved = self.sms_slot.in_force().and_then(|entered| entered.client.callback.clone());
+        self.sms_callbacks.iter().cloned().chain(saved).collect()
     }
 
     /// The providers of a channel. Chat has none.

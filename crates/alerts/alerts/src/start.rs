@@ -3,15 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use alphorn_alert_channels::mail::MailProvider;
+use alphorn_alert_channels::mail::{MailProvider, pace};
 use alphorn_alert_channels::{
     phone_numbers::AllowedNumbers,
-    provider::{Pace, Provider, Route},
-    sms::{
-        SmsGateway,
-        presets::{SmsAccount, SmsRequest},
-        report::{ReceiptFields, SmsCallback},
-    },
+    provider::{Provider, Route},
     voice::{Asterisk, AsteriskSettings, PhoneSystem, Sip, Speech, Voice},
 };
 use alphorn_config::Config;
@@ -23,6 +18,7 @@ use alphorn_host::identity::SigningKey;
 use alphorn_host::node;
 use alphorn_host::node::Node;
 use alphorn_mail::config::Email;
+use alphorn_mail::saved::Saved;
 use alphorn_mail::start::mailer_of;
 use alphorn_meetings::Meetings;
 use alphorn_model::SystemEntropy;
@@ -34,13 +30,15 @@ use hkdf::Hkdf;
 use sha2::Sha256;
 use zeroize::Zeroizing;
 
+use crate::config::AlertsConfig;
 use crate::config::voice::audio_url;
-use crate::config::{AlertsConfig, parse_header};
 use crate::metrics::observe;
 use crate::phone_setup;
+use crate::provider_setup;
+use crate::providers::{gateway, slot::Slot};
 use crate::readiness::Readiness;
 use crate::rehearsal;
-use crate::{Alerts, LinkKey, Settings, config};
+use crate::{Alerts, LinkKey, Settings};
 use crate::{copies::Copies, sites::follower::follow_sites};
 
 /// The rate limits of the endpoints.
@@ -67,14 +65,10 @@ pub(crate) const CONTROL_PATH: &str = "/_alphorn/local/v1/channels";
 pub(crate) const READINESS_PATH: &str = "/_alphorn/local/v1/readiness";
 /// The folder in the data directory with the copies of other sites.
 const COPIES_FOLDER: &str = "site-copies";
-/// The timeout of requests to SMS gateways.
-const SMS_TIMEOUT: Duration = Duration::from_secs(10);
 /// The timeout of requests to Asterisk.
 const ASTERISK_TIMEOUT: Duration = Duration::from_secs(10);
 /// The timeout of requests to webhooks.
 const WEBHOOK_TIMEOUT: Duration = Duration::from_secs(15);
-/// What a mailbox of Exchange Online allows.
-const EXCHANGE_CONNECTIONS_MAX: u16 = 3;
 
 /// Creates the alert service, and starts the followers that every node runs.
 pub fn start(
@@ -84,6 +78,10 @@ pub fn start(
     meetings: Meetings,
 ) -> anyhow::Result<Alerts> {
     let (config, engine) = (&node.config, &node.engine);
+    let alerts = config.section::<AlertsConfig>();
+    let mail_slot = Slot::new(Saved::follow(node), config.section::<Email>().server.is_some());
+    let sms_slot = Slot::new(Saved::follow(node), !alerts.sms_gateways.is_empty());
+
     let settings = Settings {
         base_url: config.public_base_url.as_deref().unwrap_or_default().trim_end_matches('/').to_owned(),
         language: config.section::<AlertsConfig>().language,
@@ -95,10 +93,12 @@ pub fn start(
             config.data_dir.join(COPIES_FOLDER),
             Zeroizing::new(hex::encode(key.seed.as_slice())),
         ),
-        email: email_route(config)?,
-        sms: sms_route(config)?,
+        email: mail_slot.added_to(email_route(config)?),
+        sms: sms_slot.added_to(sms_route(config)?),
+        mail_slot,
+        sms_slot,
         sms_prefixes: config.section::<AlertsConfig>().sms_prefixes.clone(),
-        sms_callbacks: sms_callbacks(config),
+        sms_callbacks: alerts.sms_gateways.iter().filter_map(gateway::callback).collect(),
         voice: voice(config)?,
         country_code: config.section::<AlertsConfig>().country_code(),
         webhook_egress: webhook_egress(config)?,
@@ -147,6 +147,7 @@ pub fn email_route(config: &Config) -> anyhow::Result<Route> {
         };
         let is_taken = providers.iter().any(|provider| provider.name() == host);
         let name = if is_taken { format!("{host} (2)") } else { host.clone() };
+        let mailer = Arc::new(mailer);
         providers.push(Arc::new(MailProvider { host: host.clone(), name, mailer, pace: pace(email) }));
     }
     Ok(Route {
@@ -161,69 +162,16 @@ pub fn sms_route(config: &Config) -> anyhow::Result<Route> {
     let alerts = config.section::<AlertsConfig>();
     let authorities = alerts.sms_ca_file.as_ref().map(std::fs::read).transpose();
     let authorities = authorities.context("cannot read alerts.sms_ca_file")?;
+    let base_url = config.public_base_url.as_deref().unwrap_or_default().trim_end_matches('/');
     let mut providers: Vec<Arc<dyn Provider>> = Vec::new();
-    for gateway in &alerts.sms_gateways {
-        let SmsRequest { url, mut headers, format, body } = sms_request(config, gateway);
-        headers.extend(gateway.headers.iter().filter_map(parse_header));
-        let unpaced = gateway.preset.filter(|_| gateway.max_per_minute.is_none());
-        let part_time = unpaced.map_or(Duration::ZERO, |preset| preset.part_time(&gateway.sender));
-        providers.push(Arc::new(SmsGateway {
-            name: gateway.name.clone(),
-            url,
-            headers,
-            format,
-            body,
-            preset: gateway.preset,
-            pace: Pace { parallel_max: None, per_minute_max: gateway.max_per_minute, part_time },
-            success_text: gateway.success_text.clone(),
-            // Only the operator chooses these addresses, and gateways are often in the local network.
-            egress: Arc::new(Egress::new(Destinations::All, SMS_TIMEOUT, authorities.as_deref())?),
-        }));
+    for described in &alerts.sms_gateways {
+        providers.push(Arc::new(gateway::client(described, base_url, authorities.as_deref())?));
     }
     Ok(Route {
         providers,
         messages_per_day_max: alerts.max_sms_per_day,
         test_address: alerts.sms_test_number.clone(),
     })
-}
-
-fn sms_request(config: &Config, gateway: &config::SmsGateway) -> SmsRequest {
-    let (url, body) = (gateway.url.reveal(), gateway.body.reveal().to_owned());
-    let Some(preset) = gateway.preset else {
-        return SmsRequest { url: url.to_owned(), headers: Vec::new(), format: gateway.format, body };
-    };
-    let base_url = config.public_base_url.as_deref().unwrap_or_default().trim_end_matches('/');
-    preset.request(&SmsAccount {
-        origin: preset.origin().filter(|_| url.is_empty()).unwrap_or(url),
-        user: &gateway.user,
-        password: gateway.password.reveal(),
-        sender: &gateway.sender,
-        callback: gateway.callback_token.as_ref().map(|token| (base_url, token.reveal())),
-    })
-}
-
-fn sms_callbacks(config: &Config) -> Vec<SmsCallback> {
-    let callbacks = config.section::<AlertsConfig>().sms_gateways.iter().filter_map(|gateway| {
-        let token = gateway.callback_token.as_ref()?.reveal().to_owned();
-        if let Some(preset) = gateway.preset {
-            return Some(preset.callback(gateway.name.clone(), token, &gateway.sender));
-        }
-        let receipt = <[String; 2]>::try_from(gateway.receipt_fields.clone()).ok();
-        let receipt = receipt.map(|[id, status]| ReceiptFields {
-            id,
-            status,
-            delivered: gateway.delivered_status.clone(),
-            failures: &[],
-        });
-        Some(SmsCallback {
-            provider: gateway.name.clone(),
-            is_one_way: false,
-            token,
-            reply: gateway.reply_fields.clone().try_into().ok(),
-            receipt,
-        })
-    });
-    callbacks.collect()
 }
 
 /// The requests of `alphorn outage`, and those with which `alphorn doctor` of version 1.0 learns whether alerts would arrive.
@@ -235,6 +183,12 @@ pub fn control_routes(alerts: Alerts) -> Router {
             phone_setup::CONTROL_PATH,
             post(async |State(alerts): State<Alerts>, Json(to): Json<String>| {
                 response(alerts.test_call(&to).await)
+            }),
+        )
+        .route(
+            provider_setup::CONTROL_PATH,
+            post(async |State(alerts): State<Alerts>, Json(to): Json<String>| {
+                response(alerts.test_saved_provider(&to).await)
             }),
         )
         .with_state(alerts.clone());
@@ -284,15 +238,4 @@ pub(crate) fn voice(config: &Config) -> anyhow::Result<Voice> {
     let providers = systems.iter().map(|system| Arc::new(system.clone()) as Arc<dyn Provider>).collect();
     let route = Route { providers, messages_per_day_max: voice.max_calls_per_day, test_address: None };
     Ok(Voice { route, systems, speech, sip, default_calls_max: voice.max_concurrent_calls })
-}
-
-/// Returns how fast a mail server takes e-mail.
-pub(crate) fn pace(email: &Email) -> Pace {
-    Pace {
-        parallel_max: email
-            .max_connections
-            .or(email.is_exchange_online().then_some(EXCHANGE_CONNECTIONS_MAX)),
-        per_minute_max: email.per_minute_max(),
-        ..Pace::default()
-    }
 }

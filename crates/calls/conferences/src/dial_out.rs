@@ -137,7 +137,7 @@ impl Conferences {
     }
 
     fn allowed_number(&self, text: &str) -> Result<String, Refusal> {
-        let number = parse_number(text, self.alerts.settings.country_code)
+        let number = parse_number(text, self.alerts.settings.country_code())
             .map_err(|error| Refusal::invalid_param(error.to_string()).with("reason", "invalid_number"))?;
 
         let is_own = self.sip().current().is_some_and(|line| line.settings.user == number);

@@ -243,7 +243,7 @@ impl Meetings {
         id: &str,
         change: impl Fn(Option<&Meeting>) -> Result<Meeting, Refusal> + Send + Sync + 'static,
     ) -> Result<Meeting, Refusal> {
-        let (id, sends_mail) = (id.to_owned(), self.settings.mailer.is_some());
+        let (id, sends_mail) = (id.to_owned(), self.settings.mail.current().is_some());
         let decision = self.engine.decide(Aggregate::Meeting(id.clone()), move |reader| {
             let before = reader.meeting(&id)?;
             let mut meeting = change(before.as_ref())?;

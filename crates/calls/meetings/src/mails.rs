@@ -46,12 +46,11 @@ fn address_of(reader: &Reader<'_>, invitee: &str) -> Result<Option<String>, Read
     Ok(address.filter(|address: &String| parse_address(address).is_ok()))
 }
 
-/// Sends e-mails until the future is dropped. `changes` changes when a meeting is saved.
+/// Sends e-mails until the future is dropped. `changes` changes when a meeting or the mail server is saved.
 pub(crate) async fn send_mails(meetings: Meetings, changes: watch::Receiver<()>) {
-    let Some(mailer) = &meetings.settings.mailer else { return };
-
     let round = || async {
-        Ok(if meetings.send_waiting(mailer).await? {
+        let Some(mailer) = meetings.settings.mail.current() else { return Ok(NextRound::OnTrigger) };
+        Ok(if meetings.send_waiting(&mailer).await? {
             NextRound::OnTrigger
         } else {
             NextRound::Within(RETRY_INTERVAL)
@@ -177,7 +176,8 @@ impl Meetings {
             (false, false, _) => texts.change.replace("{name}", &name),
         };
         let fallback = format!("noreply@{}", server.host());
-        let sender = self.settings.mailer.as_ref().map_or(&*fallback, Mailer::sender_address);
+        let mailer = self.settings.mail.current();
+        let sender = mailer.as_deref().map_or(&*fallback, Mailer::sender_address);
         let event = times.map(|times| Event {
             meeting,
             times,

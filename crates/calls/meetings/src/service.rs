@@ -3,7 +3,7 @@
 use std::sync::{Arc, OnceLock};
 
 use alphorn_engine::{Engine, ReadError, member_details};
-use alphorn_mail::Mailer;
+use alphorn_mail::MailSource;
 use alphorn_model::meeting::Meeting;
 use alphorn_model::{Refusal, RoomVersionId, TimestampMs};
 use alphorn_store::Reader;
@@ -34,7 +34,7 @@ pub(crate) struct Settings {
     pub(crate) room_version: RoomVersionId,
     /// The same on all nodes, and not on the log.
     pub(crate) key: Hmac<Sha256>,
-    pub(crate) mailer: Option<Mailer>,
+    pub(crate) mail: MailSource,
     pub(crate) phone_system: OnceLock<Box<dyn Fn() -> Telephony + Send + Sync>>,
 }
 

@@ -6,7 +6,7 @@ use alphorn_engine::budget::Rate;
 use alphorn_host::identity::SigningKey;
 use alphorn_host::node::Node;
 use alphorn_model::Fact;
-use alphorn_model::fact::{AccountFact, MeetingFact};
+use alphorn_model::fact::{AccountFact, AdministrationFact, MeetingFact};
 use anyhow::Context as _;
 use hkdf::Hkdf;
 use hmac::{Hmac, KeyInit as _};
@@ -39,12 +39,17 @@ pub fn start(node: &Node, key: &SigningKey) -> anyhow::Result<Meetings> {
         base_url: base_url.trim_end_matches('/').to_owned(),
         room_version: config.rooms.default_version.as_str().try_into()?,
         key: Hmac::new(&secret.into()),
-        mailer: alphorn_mail::start::mailer(config)?,
+        mail: alphorn_mail::start::source(node)?,
         phone_system: OnceLock::new(),
     };
     let meetings = Meetings { engine: engine.clone(), settings: Arc::new(settings) };
     let arrivals = engine.changes(|fact| matches!(fact, Fact::Account(AccountFact::Confined { .. })));
-    let changes = engine.changes(|fact| matches!(fact, Fact::Meeting(MeetingFact::Saved { .. })));
+    let changes = engine.changes(|fact| match fact {
+        Fact::Administration(AdministrationFact::SettingsChanged { changes }) => {
+            changes.contains_key(alphorn_mail::form::SETTING)
+        }
+        _ => matches!(fact, Fact::Meeting(MeetingFact::Saved { .. })),
+    });
     let service = meetings.clone();
     node.start_on_one_node("meetings", move |engine| {
         let (accounts, mails) = (

@@ -91,7 +91,7 @@ impl Meetings {
             let found = reader.meetings_of(&user, now, MEETINGS_MAX)?.into_iter();
             found.map(|(id, meeting)| service.summary(reader, id, &meeting)).collect()
         });
-        Ok(MeetingList { meetings: read.await?, sends_mail: self.settings.mailer.is_some() })
+        Ok(MeetingList { meetings: read.await?, sends_mail: self.settings.mail.current().is_some() })
     }
 
     /// `refused` has the invitees who could not be invited to the room, with the reason.

@@ -4,7 +4,6 @@ use std::path::PathBuf;
 
 use alphorn_config::urls::is_secure;
 use alphorn_config::{Check, Config, Section};
-use alphorn_mail::config::Email;
 use alphorn_model::ServerName;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -17,7 +16,7 @@ const SERVERS: &str = "addresses.identity_servers";
 #[derive(Clone, Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct AddressesConfig {
-    /// Users can add e-mail addresses to their accounts, which they confirm with a link. Needs `[email]`.
+    /// Users can add e-mail addresses to their accounts, which they confirm with a link. Needs a mail server, in `[email]` or on the page "Channels".
     pub(crate) validate: bool,
     /// The only domains to which such links are sent, for example `["example.org"]`. Empty: all.
     pub(crate) domains: Vec<String>,
@@ -102,8 +101,12 @@ impl Section for CaptchaConfig {
 
 fn check_addresses(check: &mut Check<'_>, config: &Config) {
     let (addresses, captcha) = (config.section::<AddressesConfig>(), config.section::<CaptchaConfig>());
-    if addresses.validate && config.section::<Email>().server.is_none() {
-        check.fail("addresses.validate", "needs a mail server", "set `email.server`");
+    if addresses.validate && config.public_base_url.is_none() {
+        check.fail(
+            "addresses.validate",
+            "needs `public_base_url`",
+            "set it: the links in e-mails lead there",
+        );
     }
     if !addresses.validate && (addresses.password_reset || addresses.registration != Requirement::Off) {
         check.fail(

@@ -28,9 +28,7 @@ use axum::{
 
 pub use bindings::unbind_deactivated_accounts;
 pub use exchange::forward_queued_invites;
-pub use settings::{
-    Captcha, EmailSettings, IdentityServer, Mail, Requirement, SendMail, Settings, Threepids,
-};
+pub use settings::{Captcha, EmailSettings, IdentityServer, Mail, Requirement, Settings, Threepids};
 
 /// The rate limits of this package.
 pub const RATES: [(&str, Rate); 8] = [

@@ -4,7 +4,7 @@ use std::{num::NonZeroUsize, sync::Arc};
 
 use alphorn_egress::Egress;
 use alphorn_http::TtlCache;
-use futures_util::future::BoxFuture;
+use alphorn_mail::MailSource;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -22,9 +22,6 @@ pub struct Mail {
     /// The text.
     pub body: String,
 }
-
-/// Sends an e-mail, and returns false if the mail server has not accepted it.
-pub type SendMail = Box<dyn Fn(Mail) -> BoxFuture<'static, bool> + Send + Sync>;
 
 /// Whether open registration has a step.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
@@ -44,7 +41,7 @@ pub struct EmailSettings {
     /// The URL at which people reach this server, without trailing slash.
     pub base_url: String,
     /// Sends the e-mails.
-    pub send: SendMail,
+    pub mail: MailSource,
     /// The domains of the addresses that can be added; empty for all.
     pub domains: Vec<String>,
     /// Whether open registration asks for an address.
@@ -55,6 +52,23 @@ pub struct EmailSettings {
     pub confirm_with_button: bool,
     /// Whether the deprecated `POST /account/3pid` works without user-interactive authentication.
     pub add_without_password: bool,
+}
+
+impl EmailSettings {
+    /// Returns true if a mail server is set up now.
+    pub(crate) fn can_send(&self) -> bool {
+        self.mail.current().is_some()
+    }
+
+    /// Sends an e-mail, and returns false if no mail server has accepted it.
+    pub(crate) async fn send(&self, Mail { address, subject, body }: Mail) -> bool {
+        let Some(mailer) = self.mail.current() else {
+            tracing::warn!("could not send a validation e-mail, because no mail server is set up");
+            return false;
+        };
+        let sent = Box::pin(mailer.send(&address, None, subject, body, None)).await;
+        sent.inspect_err(|error| tracing::warn!(%error, "could not send a validation e-mail")).is_ok()
+    }
 }
 
 /// An identity server that the administrator trusts.

@@ -10,12 +10,11 @@ use alphorn_host::node::Node;
 use alphorn_http::App;
 use anyhow::Context as _;
 use axum::Router;
-use futures_util::FutureExt as _;
 
 use crate::config::{AddressesConfig, CaptchaConfig};
 use crate::{
-    Captcha, EmailSettings, IdentityServer, Mail, Requirement, SendMail, Settings, Threepids,
-    forward_queued_invites, unbind_deactivated_accounts,
+    Captcha, EmailSettings, IdentityServer, Requirement, Settings, Threepids, forward_queued_invites,
+    unbind_deactivated_accounts,
 };
 
 /// The timeout of requests to identity servers and the captcha service.
@@ -25,7 +24,7 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 pub fn start(node: &Node, app: &App) -> anyhow::Result<Router<App>> {
     let config = &node.config;
     let settings = Settings {
-        email: email(config)?,
+        email: email(node)?,
         identity_servers: identity_servers(config)?,
         captcha: captcha(config)?,
     };
@@ -50,23 +49,15 @@ fn egress(ca_file: Option<&Path>) -> anyhow::Result<Egress> {
     Ok(Egress::new(Destinations::All, TIMEOUT, ca_file.map(read).transpose()?.as_deref())?)
 }
 
-fn email(config: &Config) -> anyhow::Result<Option<EmailSettings>> {
+fn email(node: &Node) -> anyhow::Result<Option<EmailSettings>> {
+    let config = &node.config;
     let addresses = config.section::<AddressesConfig>();
     let Some(base_url) = config.public_base_url.as_ref().filter(|_| addresses.validate) else {
         return Ok(None);
     };
-    let Some(mailer) = alphorn_mail::start::mailer(config)?.map(Arc::new) else { return Ok(None) };
-    let send: SendMail = Box::new(move |Mail { address, subject, body }| {
-        let mailer = Arc::clone(&mailer);
-        async move {
-            let sent = mailer.send(&address, None, subject, body, None).await;
-            sent.inspect_err(|error| tracing::warn!(%error, "could not send a validation e-mail")).is_ok()
-        }
-        .boxed()
-    });
     Ok(Some(EmailSettings {
         base_url: base_url.trim_end_matches('/').to_owned(),
-        send,
+        mail: alphorn_mail::start::source(node)?,
         domains: addresses.domains.clone(),
         registration: addresses.registration,
         password_reset: addresses.password_reset,

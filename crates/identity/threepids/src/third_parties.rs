@@ -10,7 +10,7 @@ use serde_json::{Map, Value};
 
 use crate::{
     addresses, password_reset,
-    settings::{Requirement, Threepids},
+    settings::{EmailSettings, Requirement, Threepids},
     validation::{Credentials, Purpose},
 };
 
@@ -42,11 +42,11 @@ impl ThirdParties for Threepids {
     }
 
     fn validates_addresses(&self) -> bool {
-        self.settings.email.is_some()
+        self.settings.email.as_ref().is_some_and(EmailSettings::can_send)
     }
 
     fn resets_passwords(&self) -> bool {
-        self.settings.email.as_ref().is_some_and(|email| email.password_reset)
+        self.settings.email.as_ref().is_some_and(|email| email.password_reset && email.can_send())
     }
 
     fn check_captcha<'a>(&'a self, response: &'a str, address: IpAddr) -> BoxFuture<'a, Result<bool>> {

@@ -261,7 +261,7 @@ impl Threepids {
             let key =
                 Credentials { sid: sid.clone(), client_secret: request.client_secret }.key(engine, purpose);
             let validation = Validation { key, purpose, address, account, expires_at: now + VALIDATION_MS };
-            if !(email.send)(mail(app, email, language, validation)).await {
+            if !email.send(mail(app, email, language, validation)).await {
                 return Err(Refusal::new(ErrorCode::ConnectionFailed, "the e-mail could not be sent").into());
             }
             self.attempts.put(sid.clone(), request.send_attempt, now);

@@ -11,7 +11,8 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Email {
-    /// Host name of the mail server. Without it, no e-mail is sent. `public_base_url` has to be set, too.
+    /// Host name of the mail server. `public_base_url` has to be set, too. The server of `[email]` wins over one that
+    /// administrators enter on the page "Channels".
     pub server: Option<String>,
     /// `starttls`, `tls` (encrypted from the beginning) or `none`.
     pub encryption: EmailEncryption,

@@ -2,11 +2,14 @@
 //! restart or an unavailable mail server loses none.
 
 pub mod config;
+pub mod form;
 mod helo;
 mod mailer;
 mod oauth;
 pub mod quota;
 mod replies;
+pub mod saved;
+mod source;
 pub mod start;
 mod texts;
 
@@ -19,6 +22,7 @@ use alphorn_worker::{Backoff, NextRound, Worker};
 
 pub use mailer::{Encryption, EventMail, MailError, Mailer, SmtpServer, parse_address};
 pub use oauth::OAuthClient;
+pub use source::MailSource;
 use texts::InvitationText;
 
 /// Invitations that are read at once.
@@ -34,14 +38,15 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(30);
 const DEFERRED_MS: TimestampMs = 5 * 60_000;
 
 /// Sends invitations until the future is dropped. Only one node of a cluster runs this.
-pub async fn send_invitations(engine: Engine, mailer: Arc<Mailer>) {
+pub async fn send_invitations(engine: Engine, source: Arc<MailSource>) {
     let worker = Worker::new("invitations by e-mail").on(|| engine.next_record()).gather(INTERVAL);
     let worker = worker.error_backoff(Backoff::constant(RETRY_INTERVAL));
 
     worker
-        .run_with((&engine, mailer, HashMap::new()), |(engine, mailer, deferred)| {
+        .run_with((&engine, source, HashMap::new()), |(engine, source, deferred)| {
             Box::pin(async move {
-                send_waiting(engine, mailer, deferred).await?;
+                let Some(mailer) = source.current() else { return Ok(NextRound::OnTrigger) };
+                send_waiting(engine, &mailer, deferred).await?;
 
                 let wait_ms = deferred
                     .values()

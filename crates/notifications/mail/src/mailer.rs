@@ -20,7 +20,7 @@ use lettre::{
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-use crate::{OAuthClient, replies::blocks_sender};
+use crate::{OAuthClient, config::EmailEncryption, replies::blocks_sender};
 
 /// The timeout of a conversation with the mail server.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -41,6 +41,16 @@ pub enum Encryption {
     Tls,
     /// Not at all.
     None,
+}
+
+impl From<EmailEncryption> for Encryption {
+    fn from(encryption: EmailEncryption) -> Self {
+        match encryption {
+            EmailEncryption::StartTls => Self::StartTls,
+            EmailEncryption::Tls => Self::Tls,
+            EmailEncryption::None => Self::None,
+        }
+    }
 }
 
 /// The mail server, and how this server sends e-mail.
@@ -403,8 +413,10 @@ impl Drop for InterruptionGuard<'_> {
     }
 }
 
-/// The error with its causes.
+/// The error with its causes, unless it quotes them already.
 fn describe(error: &dyn std::error::Error) -> String {
     let causes = std::iter::successors(error.source(), |error| error.source());
-    causes.fold(error.to_string(), |text, cause| format!("{text}: {cause}"))
+    causes.map(ToString::to_string).fold(error.to_string(), |text, cause| {
+        if text.ends_with(&cause) { text } else { format!("{text}: {cause}") }
+    })
 }

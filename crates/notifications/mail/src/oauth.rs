@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use alphorn_egress::Egress;
+use alphorn_egress::{Destinations, Egress, EgressError};
 use alphorn_model::text::shorten;
 use http::{Request, header};
 use serde_json::Value;
@@ -10,6 +10,7 @@ use serde_json::Value;
 /// The lifetime of a token whose response states none.
 const LIFETIME_S: u64 = 600;
 
+const TOKEN_TIMEOUT: Duration = Duration::from_secs(8);
 const ERROR_CHARS_MAX: usize = 160;
 
 /// This server as a client of an OAuth provider.
@@ -27,6 +28,11 @@ pub struct OAuthClient {
 }
 
 impl OAuthClient {
+    /// Only operators and administrators choose the token endpoint, and it may be in the local network.
+    pub(crate) fn egress(trusted_ca: Option<&[u8]>) -> Result<Egress, EgressError> {
+        Egress::new(Destinations::All, TOKEN_TIMEOUT, trusted_ca)
+    }
+
     /// Returns a new token and its lifetime.
     pub(crate) async fn fetch_token(&self) -> Result<(String, Duration), String> {
         let form = form_urlencoded::Serializer::new(String::new())

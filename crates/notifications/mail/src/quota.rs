@@ -26,9 +26,11 @@ impl Quota {
     }
 }
 
+/// Sets the quota. The next turn stays, so that an alert keeps its precedence.
 pub(crate) fn limit(per_minute_max: Option<u32>) {
-    *QUOTA.lock() =
-        per_minute_max.map(|count| Quota { interval: 2 * MINUTE / count.max(1), next: Instant::now() });
+    let mut quota = QUOTA.lock();
+    let next = quota.as_ref().map_or_else(Instant::now, |quota| quota.next);
+    *quota = per_minute_max.map(|count| Quota { interval: 2 * MINUTE / count.max(1), next });
 }
 
 /// Call this with each e-mail of a real alert.
@@ -59,8 +61,8 @@ mod tests {
         };
         limit(Some(30));
         assert_eq!(sent_within_a_minute(), 15);
-        limit(Some(30));
         make_way_for_alert();
+        limit(Some(30));
         assert_eq!(sent_within_a_minute(), 0);
     }
 }

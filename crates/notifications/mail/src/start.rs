@@ -2,31 +2,21 @@
 
 use std::fs;
 use std::sync::Arc;
-use std::time::Duration;
 
 use alphorn_config::{Config, Secret};
-use alphorn_egress::{Destinations, Egress};
 use alphorn_host::node::Node;
 use anyhow::Context as _;
 
-use crate::config::{Email, EmailEncryption};
-use crate::{Encryption, Mailer, OAuthClient, SmtpServer};
+use crate::config::Email;
+use crate::saved::Saved;
+use crate::{MailSource, Mailer, OAuthClient, SmtpServer};
 
-const TOKEN_TIMEOUT: Duration = Duration::from_secs(8);
-
-impl From<EmailEncryption> for Encryption {
-    fn from(encryption: EmailEncryption) -> Self {
-        match encryption {
-            EmailEncryption::StartTls => Self::StartTls,
-            EmailEncryption::Tls => Self::Tls,
-            EmailEncryption::None => Self::None,
-        }
-    }
-}
-
-/// Creates the mailer. `None` if no mail server is configured.
-pub fn mailer(config: &Config) -> anyhow::Result<Option<Mailer>> {
-    mailer_of(config, "email", config.section::<Email>())
+/// Returns the mail server of the configuration. Without one, it follows what administrators enter.
+pub fn source(node: &Node) -> anyhow::Result<MailSource> {
+    Ok(match mailer_of(&node.config, "email", node.config.section::<Email>())? {
+        Some(mailer) => MailSource::File(Arc::new(mailer)),
+        None => MailSource::Log(Box::new(Saved::follow(node))),
+    })
 }
 
 /// Creates the mailer that a section of the configuration describes.
@@ -81,15 +71,14 @@ fn oauth_client(
         client_id: client_id.clone(),
         client_secret: secret.trim().to_owned(),
         scope: oauth.scope.clone(),
-        egress: Egress::new(Destinations::All, TOKEN_TIMEOUT, trusted_ca)?,
+        egress: OAuthClient::egress(trusted_ca)?,
     })))
 }
 
-/// Starts to send invitations, if a mail server is configured.
+/// Starts to send invitations.
 pub fn start(node: &Node) -> anyhow::Result<()> {
     crate::quota::limit(node.config.section::<Email>().per_minute_max());
-    if let Some(mailer) = mailer(&node.config)?.map(Arc::new) {
-        node.start_on_one_node("mail", move |engine| crate::send_invitations(engine, Arc::clone(&mailer)));
-    }
+    let source = Arc::new(source(node)?);
+    node.start_on_one_node("mail", move |engine| crate::send_invitations(engine, Arc::clone(&source)));
     Ok(())
 }

@@ -17,7 +17,7 @@ const TIME_FIELDS: [&str; 7] =
     ["messagetimestamp", "sentat", "datesent", "receivedat", "timestamp", "time", "date"];
 
 /// How a gateway reports. A field is a JSON pointer, or the name of a parameter of the query, a form or a JSON object.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct SmsCallback {
     /// The name of the gateway.
     pub provider: String,
@@ -32,6 +32,7 @@ pub struct SmsCallback {
 }
 
 /// How a gateway reports what became of a message.
+#[derive(Clone)]
 pub struct ReceiptFields {
     /// The field with its id.
     pub id: String,

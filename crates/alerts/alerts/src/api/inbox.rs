@@ -248,7 +248,7 @@ async fn contact(Request { session, .. }: Request) -> Result<Addresses> {
 async fn set_contact(Request { session, mut body, .. }: Request<(), Empty, Contact>) -> Result<Empty> {
     session.limit("alert setup")?;
     if let Some(number) = &mut body.mobile {
-        parse_number(number, session.alerts.settings.country_code)
+        parse_number(number, session.alerts.settings.country_code())
             .map_err(|error| Refusal::invalid_param(error.to_string()))?;
         *number = [Channel::Sms, Channel::Voice]
             .into_iter()

@@ -132,7 +132,7 @@ async fn change(session: Session, id: String, mut place: Option<Place>) -> Resul
     if let Some(place) = &mut place {
         let written = place.number.take().filter(|text| !text.trim().is_empty());
         let parsed =
-            written.map(|text| parse_number(text.trim(), session.alerts.settings.country_code)).transpose();
+            written.map(|text| parse_number(text.trim(), session.alerts.settings.country_code())).transpose();
         place.number = parsed.map_err(|error| Refusal::invalid_param(error.to_string()))?;
     }
     let principal = session.principal("alert setup")?;

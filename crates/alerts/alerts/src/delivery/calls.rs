@@ -101,7 +101,7 @@ impl State {
         let is_old = now.abs_diff(self.phone_book_read_at) > PHONE_BOOK_AGE_MS_MAX;
 
         if jobs.iter().any(|job| is_old || (self.phone_book_read_at..=now).contains(&job.queued_at)) {
-            let country_code = outbox.alerts.settings.country_code;
+            let country_code = outbox.alerts.settings.country_code();
             self.phone_book = outbox.alerts.read(move |reader| PhoneBook::read(reader, country_code)).await?;
             self.phone_book_read_at = now;
         }

@@ -61,10 +61,11 @@ async fn round(
         outbox.alerts.read(move |reader| provider_states(reader, &alerts.settings, channel, now)).await?;
     let passed_over = Vec::from_iter(states.iter().map(|(_, health)| is_passed_over(health, now)));
     let has_failures = states.iter().any(|(_, health)| health.error.is_some());
+    let set_up = Vec::from_iter(states.iter().filter_map(|(provider, _)| lanes.of(&**provider)));
 
     // A provider that fails must not set the pace for one that works.
     let best =
-        lanes.0.iter().zip(&passed_over).map(|(lane, is_passed_over)| (!is_passed_over, lane.room())).max();
+        set_up.iter().zip(&passed_over).map(|(lane, is_passed_over)| (!is_passed_over, lane.room())).max();
     let room = best.map_or(JOBS_MAX, |(_, room)| JOBS_MAX.min(room));
     if room == 0 {
         return Ok(NextRound::Within(PACE_INTERVAL));
@@ -72,7 +73,7 @@ async fn round(
 
     let demand = Demand { all: room, each: room, taken: under_way.concat() };
     let Batch { mut jobs, mut results, providers, mut next_round } = outbox.take(demand).await?;
-    if hold_back(&mut jobs, &lanes.0, &passed_over) {
+    if hold_back(&mut jobs, &set_up, &passed_over) {
         next_round = NextRound::Within(PACE_INTERVAL);
     }
 
@@ -88,7 +89,7 @@ async fn round(
     };
     let others = async {
         let mut pause = if has_failures { PACE_INTERVAL } else { PATIENCE };
-        while under_way.len() < lanes.0.len() && tokio::time::timeout(pause, ended.changed()).await.is_err() {
+        while under_way.len() < set_up.len() && tokio::time::timeout(pause, ended.changed()).await.is_err() {
             let is_held_up = lanes.0.iter().any(|lane| lane.pacer.try_lock().is_err());
             let has_more = is_held_up
                 && matches!(Box::pin(round(outbox, lanes, under_way.clone())).await?, NextRound::Now);
@@ -101,7 +102,7 @@ async fn round(
 }
 
 /// Removes the messages that are not urgent, as far as no provider has room to spare. Returns true if there were any.
-fn hold_back(jobs: &mut Vec<Job>, lanes: &[Lane], passed_over: &[bool]) -> bool {
+fn hold_back(jobs: &mut Vec<Job>, lanes: &[&Lane], passed_over: &[bool]) -> bool {
     let (all, mut ordinary) = (jobs.len(), 0);
     jobs.retain(|job| {
         let usable = lanes.iter().zip(passed_over).filter(|(lane, _)| job.may_use(&*lane.provider));

@@ -103,7 +103,7 @@ pub(crate) struct Judge<'a> {
 
 impl<'a> Judge<'a> {
     pub(crate) fn new(reader: &'a Reader<'a>, alerts: &'a Alerts) -> Result<Self, ReadError> {
-        Ok(Self { reader, alerts, book: PhoneBook::read(reader, alerts.settings.country_code)? })
+        Ok(Self { reader, alerts, book: PhoneBook::read(reader, alerts.settings.country_code())? })
     }
 
     pub(crate) fn prospect(&self, user: &str) -> Result<Prospect, ReadError> {

@@ -8,6 +8,7 @@ use alphorn_alert_channels::provider::{Envelope, Provider, ProviderError, with_t
 use alphorn_alert_channels::sms::format::count_parts;
 use alphorn_alert_tables::prelude::*;
 use alphorn_engine::ReadError;
+use alphorn_mail::saved::Form as _;
 use alphorn_model::alert::Channel;
 use alphorn_model::entry::{EntryCode, EntryState};
 use alphorn_model::fact::{AdministrationFact, AlertSetupFact};
@@ -17,6 +18,7 @@ use alphorn_worker::{Backoff, NextRound, Outcome, Worker, clock};
 
 use super::newcomers::{Judge, Prospect};
 use super::{Opening, SETTING, changed, is_due, members, new_link};
+use crate::providers::sms_form::SmsGatewaySettings;
 use crate::service::Alerts;
 use crate::texts::{EntryTexts, Texts};
 
@@ -46,7 +48,7 @@ struct Addressee {
 fn is_news(fact: &Fact) -> bool {
     match fact {
         Fact::Administration(AdministrationFact::SettingsChanged { changes }) => {
-            changes.contains_key(SETTING)
+            changes.contains_key(SETTING) || changes.contains_key(SmsGatewaySettings::SETTING)
         }
         Fact::AlertSetup(AlertSetupFact::EntryChanged(code)) => {
             code.state == EntryState::Due && code.hash.is_none()

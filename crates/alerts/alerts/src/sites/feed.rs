@@ -156,7 +156,7 @@ fn items(reader: &Reader<'_>, alerts: &Alerts, needs: &[Target]) -> Result<Vec<I
     for user in resolve(reader, &[Target::Everybody], now)? {
         let person = CopiedPerson {
             is_officer: officers.contains(&user),
-            ..person(reader, &user, &needed, alerts.settings.country_code)?
+            ..person(reader, &user, &needed, alerts.settings.country_code())?
         };
         items.push(Item::Person(user, person));
     }

@@ -26,9 +26,9 @@ const BODY_BYTES_MAX: usize = 16 << 10;
 
 /// Returns true if people can reply to a text message. Any gateway may send it, so all of them have to report replies.
 pub(crate) fn takes_replies(settings: &Settings) -> bool {
-    let reporting =
-        settings.sms_callbacks.iter().filter(|callback| callback.reply.is_some() && !callback.is_one_way);
-    reporting.count() >= settings.sms.providers.len()
+    let callbacks = settings.sms_callbacks();
+    let reporting = callbacks.iter().filter(|callback| callback.reply.is_some() && !callback.is_one_way);
+    reporting.count() >= settings.sms.current().count()
 }
 
 /// The line of a text message that offers a reply.
@@ -48,9 +48,10 @@ pub(crate) async fn receive(
 ) -> Result<Response> {
     let ((parts, body), settings) = (request.into_parts(), &alerts.settings);
     let hash = bearer_token(&parts).map(|token| token_hash(&token));
-    let callback = settings.sms_callbacks.iter().find(|callback| Some(token_hash(&callback.token)) == hash);
+    let callbacks = settings.sms_callbacks();
+    let callback = callbacks.iter().find(|callback| Some(token_hash(&callback.token)) == hash);
     let Some(callback) = callback else {
-        if !settings.sms_callbacks.is_empty() {
+        if !callbacks.is_empty() {
             Box::pin(warn_of_refusal(&alerts)).await;
         }
         return Err(Refusal::new(ErrorCode::UnknownToken, "unknown token").into());
@@ -67,7 +68,7 @@ pub(crate) async fn receive(
         }
         Some(SmsReport::Reply(reply)) => {
             // Many gateways omit the plus sign.
-            let parse = |text: &str| phone::parse(text, settings.country_code).ok();
+            let parse = |text: &str| phone::parse(text, settings.country_code()).ok();
             let from =
                 parse(&reply.from).or_else(|| parse(&format!("+{}", reply.from.trim()))).unwrap_or_default();
             app.limits().check("alert reply", Subject::User(from.clone()))?;

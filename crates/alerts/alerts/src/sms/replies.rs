@@ -115,7 +115,7 @@ const fn is_alerted_from_here(recipient: &Recipient) -> bool {
 }
 
 fn has_number(reader: &Reader<'_>, settings: &Settings, user: &str, number: &str) -> Result<bool, ReadError> {
-    let is_it = |own: String| phone::parse(&own, settings.country_code).is_ok_and(|own| own == number);
+    let is_it = |own: String| phone::parse(&own, settings.country_code()).is_ok_and(|own| own == number);
     Ok(match settings.copies.person(user) {
         Some(copied) => copied.mobile.into_iter().chain(copied.phone).any(is_it),
         None => numbers(reader, user)?.any(is_it) && is_active(reader, user)?,

@@ -114,8 +114,13 @@ pub(super) async fn mail_state(call: AdminRequest) -> Result<Json<InvitationMail
     state_of_mails(&call.app).await
 }
 
+/// Returns true if the configuration has a mail server, or an administrator has entered one.
+fn sends_mail(app: &App) -> bool {
+    app.config().email || app.settings().string(alphorn_mail::form::SETTING).is_some()
+}
+
 async fn state_of_mails(app: &App) -> Result<Json<InvitationMails>> {
-    let available = app.config().email;
+    let available = sends_mail(app);
     let state = app.engine().read(move |reader| {
         let refused = reader.invitation_mails_failed(REFUSED_MAX)?.into_iter();
         let refused =
@@ -131,7 +136,7 @@ pub(super) async fn mail_all(
 ) -> Result<Json<InvitationMails>> {
     let admin = call.admin(&call.body.reason)?;
     let AdminRequest { app, body, .. } = call;
-    if !app.config().email {
+    if !sends_mail(&app) {
         return Err(Refusal::forbidden("no mail server is configured").into());
     }
     if body.user_ids.len() > PEOPLE_MAX {
