@@ -86,6 +86,7 @@ const IN_CI = [
     "phone-tasks.mjs Back leads home from settings",
     "phone.mjs",
     "privacy.mjs",
+    "providers.mjs",
     "records.mjs",
     "recovery.mjs",
     "restores.mjs",

@@ -95,6 +95,13 @@ export class AlertsApi {
     channels = () => this.#call("GET", "/channels");
     testChannel = (channel: string) => this.#call("POST", `/channels/${segment(channel)}/test`);
 
+    providers = () => this.#call("GET", "/providers");
+    saveMailServer = (settings: Schemas["MailServerSettings"], testTo: string) =>
+        this.#call("PUT", "/providers/email", { settings, test_to: testTo });
+    saveSmsGateway = (settings: Schemas["SmsGatewaySettings"], testTo: string) =>
+        this.#call("PUT", "/providers/sms", { settings, test_to: testTo });
+    removeProvider = (channel: "email" | "sms") => this.#call("DELETE", `/providers/${channel}`);
+
     phoneSystem = () => this.#call("GET", "/phone_system");
     savePhoneSystem = (settings: Schemas["SipSettings"]) => this.#call("PUT", "/phone_system", settings);
     removePhoneSystem = () => this.#call("DELETE", "/phone_system");

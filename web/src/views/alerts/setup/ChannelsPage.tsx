@@ -1,4 +1,4 @@
-/** Whether alerts can reach people: the health and budgets of providers, and who cannot be reached. */
+/** Whether alerts can reach people: the providers with their health and budgets, and who cannot be reached. */
 import type { Schemas } from "../../../client/alerts/api.ts";
 import { Button } from "../../../design/Button.tsx";
 import { dateAndTime } from "../../../model/time.ts";
@@ -11,6 +11,7 @@ import { CHANNEL_LABELS } from "../../parts/alertLabels.ts";
 import { useInbox, useAlertAction, alertsApiOf } from "../../data/useAlerts.ts";
 import { useChannels } from "../../data/alertQueries.ts";
 import { useServerData } from "../../data/useServerData.ts";
+import { ProviderSetup } from "./providers/ProviderSetup.tsx";
 
 const REFRESH_MS = 5_000;
 
@@ -23,10 +24,10 @@ export function ChannelsPage() {
     return (
         <Page title={t("alerts.channels")}>
             <ErrorLine error={error} />
-            {value && <Gateways failing={value.failing_gateways} />}
             {value?.channels.map((status) => (
                 <ChannelCard key={status.channel} status={status} />
             ))}
+            {value && <Gateways failing={value.failing_gateways} />}
             <div className="card al-box al-narrow">
                 <h2>{t("alerts.reach")}</h2>
                 <Reach preview={preview} />
@@ -70,7 +71,7 @@ function ChannelCard({ status: { channel, providers, ...figures } }: { status: S
             <div className="row wrap">
                 <h2 className="grow">{t(CHANNEL_LABELS[channel])}</h2>
                 {channel === "voice" && inbox?.can_assign_roles && (
-                    <Link to={{ page: "alerts", section: "phone-system" }} className="btn">
+                    <Link to={{ page: "admin", section: "phone-system" }} className="btn">
                         {t("alerts.phoneSystem")}
                     </Link>
                 )}
@@ -103,6 +104,9 @@ function ChannelCard({ status: { channel, providers, ...figures } }: { status: S
                     )}
                 </div>
             ))}
+            {(channel === "email" || channel === "sms") && inbox?.can_assign_roles && (
+                <ProviderSetup channel={channel} />
+            )}
         </div>
     );
 }
