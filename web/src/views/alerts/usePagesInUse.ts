@@ -17,7 +17,8 @@ const IS_USED = {
         (await api.incidentTemplates()).templates.some((one) => one.can_open) ||
         (await hasIncidents(api, false)) ||
         (await hasIncidents(api, true)),
-    oncall: async (api, { planner }) => planner || (await api.rotas()).rotas.length > 0,
+    oncall: async (api, { planner }) =>
+        planner || api.rotas().then(({ rotas, has_calendar }) => rotas.length > 0 || has_calendar),
     problems: async (api) => (await api.problems()).problems.length > 0,
     warnings: async (api, { officer, auditor }) =>
         (officer || auditor) &&
