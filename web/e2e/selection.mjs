@@ -40,6 +40,7 @@ const IN_CI = [
     "content-checks.mjs",
     "crisis.mjs",
     "crowds.mjs a busy server",
+    "crowds.mjs a member who leaves",
     "crowds.mjs a sign-in",
     "device.mjs a device without free space",
     "directory.mjs",

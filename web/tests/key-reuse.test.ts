@@ -61,6 +61,15 @@ test.each<[string, (reuse: KeyReuse) => Promise<void>]>([
     expect(await isShared(reuse)).toBe(true);
 });
 
+test("the sharing says whether somebody has left in its course", async () => {
+    const reuse = device()();
+    const leave = () => reuse.replace(ROOM, async () => {});
+
+    expect(await reuse.shareIfChanged(ROOM, everybody, leave)).toBe(false);
+    expect(await reuse.shareIfChanged(ROOM, everybody, async () => {})).toBe(true);
+    expect(await reuse.shareIfChanged(ROOM, everybody, leave)).toBe(true);
+});
+
 test("a key is replaced before it could expire, also on a later page", async () => {
     const open = device();
     vi.advanceTimersByTime(6 * DAY_MS);

@@ -154,6 +154,27 @@ export const tests = {
         assert.equal(await reader.locator(".shield").count(), 0);
     },
 
+    "a member who leaves while a message waits for its key cannot read it": async (world) => {
+        const { room, crowd, reader, author } = await largeRoom(world);
+        const [leaver, witness, withNewDevice] = crowd;
+        await author.fill(".cmp textarea", "For members only");
+        await until("the key leaves while the author types", async () => (await leaver.keysReceived()) === 1);
+
+        const namesNewDevice = async (response) =>
+            response.url().endsWith("/keys/query") && withNewDevice.id in (await response.json()).device_keys;
+        await Promise.all([author.waitForResponse(namesNewDevice), withNewDevice.addDevice()]);
+        const sendKeys = await hold(author, /\/sendToDevice\//);
+        await Promise.all([author.waitForRequest(/\/sendToDevice\//), author.keyboard.press("Enter")]);
+
+        await leaver.ask("POST", `/rooms/${room}/leave`, {});
+        await author.waitForSelector(`.main[data-members="${CROWD + 1}"]`);
+        sendKeys();
+        await reads(reader, "For members only");
+
+        assert.equal(await witness.keysReceived(), 2, "the message has a new key");
+        assert.equal(await leaver.keysReceived(), 1);
+    },
+
     "a busy server delays the sign-in, messages, read marks and the key backup, and none is lost": async (world) => {
         const { anna, beat } = await ward(world.server);
         const colleague = await arrive(world, beat, { first: true });

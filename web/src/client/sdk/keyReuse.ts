@@ -61,18 +61,20 @@ export class KeyReuse {
         return isTooOld || (this.#uses.get(roomId) ?? 0) >= Math.max(1, Math.floor(messagesMax));
     }
 
-    /** Calls `share`, unless an earlier call still holds. */
-    async shareIfChanged(roomId: string, audience: Audience, share: () => Promise<void>): Promise<void> {
+    /** Calls `share`, unless an earlier call still holds. Returns false if the key was discarded in the meantime. */
+    async shareIfChanged(roomId: string, audience: Audience, share: () => Promise<void>): Promise<boolean> {
         const decision = { audience: JSON.stringify(audience), at: Date.now(), changes: this.#changes };
         const earlier = this.#decisions.get(roomId);
-        if (earlier && this.#holds(earlier, decision, audience)) return;
+        if (earlier && this.#holds(earlier, decision, audience)) return true;
 
         // The key can be discarded while it is shared, which removes the entry.
         const pending = { ...decision, audience: "" };
         this.#decisions.set(roomId, pending);
         await share();
 
-        if (this.#decisions.get(roomId) === pending) this.#decisions.set(roomId, { ...decision, at: Date.now() });
+        const isIntact = this.#decisions.get(roomId) === pending;
+        if (isIntact) this.#decisions.set(roomId, { ...decision, at: Date.now() });
+        return isIntact;
     }
 
     /** The devices of these users, or the sessions with them, may be different now. */

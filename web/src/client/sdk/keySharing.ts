@@ -24,6 +24,8 @@ const KEYS_CLAIM = 2;
 const MEMBERS_PER_STEP = 100;
 /** If this many members lack the key, it is encrypted in parts. */
 const MANY_MEMBERS = 1_000;
+/** While members keep leaving, a message is not held back for longer. */
+const SHARING_ATTEMPTS = 3;
 /** Encrypting and sending the key takes the rest of the time. */
 const PREPARATION_SHARE = 0.6;
 /** A device that had no one-time key left is tried again after this time. */
@@ -126,16 +128,20 @@ export class KeySharing extends Store<Readonly<Record<string, number | undefined
 
         if (await this.#reuse.isWornOut(roomId, encryptor.encryptionSettings)) await encryptor.forceDiscardSession();
 
-        // Somebody may have left during the preparation.
-        const audience = { userIds: await recipientsToTrack(room), historyVisibility: room.getHistoryVisibility() };
-        await this.#reuse.shareIfChanged(roomId, audience, () => {
+        const shareOnce = (): Promise<void> => {
             const lacking = this.#withoutKey.delete(room) ? userIds.length : this.#claimedUsers - claimedBefore;
             const report = (done: number): void =>
                 this.#report(room, PREPARATION_SHARE + (1 - PREPARATION_SHARE) * done);
             if (lacking >= MANY_MEMBERS) this.#shareInParts(roomId, report);
 
             return share();
-        });
+        };
+
+        // Somebody may leave during the preparation, or during the sharing, which then gives them the key.
+        for (let attempt = 0; attempt < SHARING_ATTEMPTS; attempt++) {
+            const audience = { userIds: await recipientsToTrack(room), historyVisibility: room.getHistoryVisibility() };
+            if (await this.#reuse.shareIfChanged(roomId, audience, shareOnce)) return;
+        }
     }
 
     async #prepareInSteps(room: Room, userIds: readonly string[]): Promise<void> {
