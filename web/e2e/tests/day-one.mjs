@@ -167,7 +167,7 @@ async function rehearse(server, page, apps) {
 }
 
 async function approve(page, phones) {
-    await page.click('a[href="/approvals"]');
+    await page.goto(new URL("/approvals", page.url()).href);
     await open(page, "Ask for approval");
     for (const { id } of phones) {
         await press(page, "Add approver");

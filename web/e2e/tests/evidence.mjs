@@ -45,12 +45,13 @@ async function reportIncident(page) {
 }
 
 async function reviewRoles(page, auditor) {
-    await page.goto(new URL("/records", page.url()).href);
+    await page.goto(new URL("/admin/record-roles", page.url()).href);
     await press(page, "Assign roles");
     await page.locator(`[role="option"][data-person="${auditor.id}"]`).click();
     await field(page, "Auditor").check();
     await field(page, "Case reviewer").check();
     await submit(page, "Save");
+    await page.goto(new URL("/records", page.url()).href);
     await open(page, "Access review");
     // Both roles are unused, and therefore preselected.
     await page

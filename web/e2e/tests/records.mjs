@@ -86,13 +86,15 @@ async function scene({ server, browser }) {
         await signIn(page, person);
         return page;
     };
-    const a = await start(anna, "/records");
+    const a = await start(anna, "/admin/record-roles");
     for (const person of [rita, remo]) {
         await choose(a, "Assign roles", person);
         await field(a, "Records manager").check();
         await submit(a, "Save");
     }
     await inspect(a, "roles");
+    await a.goto(`${server.url}/records`);
+    await a.getByRole("link", { name: "Access review" }).waitFor();
     assert.equal(await a.getByRole("link", { name: "Legal holds" }).count(), 0);
 
     const first = await start(rita, "/");

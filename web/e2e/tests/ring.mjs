@@ -76,6 +76,12 @@ export const tests = {
             await page.click('.rail a:has-text("Alerts")');
             await page.getByText("Earlier notices").click();
             await page.locator("details").getByText("this device rings").waitFor();
+
+            await ask("PUT", `/pushrules/global/room/${encodeURIComponent(hidden)}`, { actions: [] });
+            await page.getByRole("button", { name: "Turn notifications on" }).click();
+            await until("the mute of another app has ended", async () => {
+                return (await ask("GET", "/pushrules/")).global.room.length === 0;
+            });
         },
     ),
 };

@@ -1,4 +1,5 @@
 /** The entries of the administration that this user can open, and that apply to this server. */
+import { useEffect } from "react";
 import { complianceRoles } from "../../client/compliance/status.ts";
 import { useStore } from "../../design/useStore.ts";
 import { useInboxStore } from "../data/useAlerts.ts";
@@ -19,6 +20,10 @@ export function useEntries(section: string | undefined): Entries {
     const store = useInboxStore();
     const inbox = useStore(store);
     const isStale = useStore(store.isStale);
+    // The roles for alerts depend on whether the user is an administrator.
+    useEffect(() => {
+        if (administrator === false) void store.refresh();
+    }, [store, administrator]);
 
     const is: Record<Viewer, boolean> = {
         operator: !!roles?.operator,
@@ -28,7 +33,7 @@ export function useEntries(section: string | undefined): Entries {
     };
     const hasRole = Object.values(is).includes(true);
     // Without an answer of the server, the pages themselves say what is wrong.
-    const seesAll = administrator ?? !hasRole;
+    const seesAll = administrator ?? (!!inbox?.can_assign_roles || !hasRole);
     const drills = useDrills(seesAll || is.operator || is.alerts || is.sender);
 
     const entries = entriesWith(

@@ -9,6 +9,7 @@ import { useTranslation } from "../useTranslation.ts";
 import { AlertsNav } from "./AlertsNav.tsx";
 import { HistoryPage } from "./HistoryPage.tsx";
 import { InboxPage } from "./InboxPage.tsx";
+import { EarlierNotices, FreshNotices, useNotices } from "./Notices.tsx";
 import { BoardPage } from "./board/BoardPage.tsx";
 import { Wall } from "./board/Wall.tsx";
 import { ComposePage } from "./compose/ComposePage.tsx";
@@ -43,6 +44,7 @@ export default function Alerts({ section, item }: { section?: string; item?: str
                         </Link>
                     }
                 />
+                <AllNotices />
             </div>
         );
     if (section === "wall") return <Wall id={item} />;
@@ -60,6 +62,17 @@ export default function Alerts({ section, item }: { section?: string; item?: str
                 </Suspense>
             )}
         </div>
+    );
+}
+
+/** Notices arrive by sync, so they can be read while the list of alerts is missing. */
+function AllNotices() {
+    const { fresh, earlier } = useNotices();
+    return (
+        <>
+            <FreshNotices notices={fresh} />
+            <EarlierNotices notices={earlier} />
+        </>
     );
 }
 

@@ -10,6 +10,7 @@ import { SignalsButton } from "./integrations/SignalsButton.tsx";
 import { useInbox, useSeen } from "../data/useAlerts.ts";
 import { HelpStatus } from "./HelpStatus.tsx";
 import { Recording } from "./ListenButton.tsx";
+import { MutedNotices } from "./MutedNotices.tsx";
 import { EarlierNotices, FreshNotices, useNotices } from "./Notices.tsx";
 import { StaleNote } from "./offline/AsOf.tsx";
 import { useAnswerButton, useStaleSince } from "./offline/useAnswer.ts";
@@ -29,6 +30,7 @@ export function InboxPage() {
     return (
         <Page title={t("alerts.inbox")}>
             {staleSince !== null && <StaleNote time={staleSince} />}
+            <MutedNotices />
             {entries.length + fresh.length === 0 && staleSince === null && (
                 <EmptyState title={t("alerts.none")}>{t("alerts.noneText")}</EmptyState>
             )}

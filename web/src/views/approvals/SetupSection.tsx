@@ -1,8 +1,10 @@
 /** The pages that need the policies and officers. The administration shows the one that sets approvals up. */
+import { useEffect } from "react";
 import type { Schemas } from "../../client/approvals/statements.ts";
 import { alertsApiOf } from "../data/useAlerts.ts";
 import { useServerData, type ServerData } from "../data/useServerData.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
+import { approvalBadge } from "../state/approvalBadge.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { AskPage } from "./AskPage.tsx";
 import { Page } from "./forms.tsx";
@@ -23,6 +25,12 @@ export const useSetup = (section: string): ServerData<Schemas["Setup"]> =>
 export default function SetupSection({ section, item }: { section: string; item?: string }) {
     const t = useTranslation();
     const { value: setup, error } = useSetup(section);
+    // The first proposal brings approvals into the navigation.
+    const isInUse = !!setup?.documents.length;
+    useEffect(() => {
+        if (isInUse && approvalBadge.getSnapshot() === null) approvalBadge.set(0);
+    }, [isInUse]);
+
     if (!setup)
         return (
             error && (

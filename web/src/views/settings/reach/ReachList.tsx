@@ -5,6 +5,7 @@ import { pushApi, TEST_DELAY_SECONDS, type PushDevice } from "../../../client/no
 import { Button } from "../../../design/Button.tsx";
 import type { TranslationKey } from "../../../i18n/i18n.ts";
 import { dateAndTime } from "../../../model/time.ts";
+import { MutedNotices } from "../../alerts/MutedNotices.tsx";
 import { STATUS_REFRESH_MS, Status } from "../../alerts/ringing/Status.tsx";
 import { startSiren } from "../../alerts/siren.ts";
 import { useClient } from "../../ClientContext.ts";
@@ -64,6 +65,7 @@ export function ReachList() {
             {devices?.length === 0 && desktops?.length === 0 && (
                 <p className="ct urgent">{t("notifications.nothingRings")}</p>
             )}
+            <MutedNotices />
             <TestRing />
         </section>
     );
@@ -76,9 +78,9 @@ function TestRing() {
     const action = useAsyncAction();
 
     const test = async (): Promise<void> => {
-        await pushApi(sdk).test(language);
         // For five seconds after a click, browsers allow sounds that they would block for a real alert.
         setTimeout(() => setTimeout(startSiren(false), SIREN_MS), TEST_DELAY_SECONDS * 1_000);
+        await pushApi(sdk).test(language);
     };
     const sent = t("notifications.testSent", { seconds: TEST_DELAY_SECONDS });
     return (

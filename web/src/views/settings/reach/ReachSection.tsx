@@ -75,7 +75,9 @@ function Fold({ title, state, isWanted = false, children }: FoldProps) {
     const [isOpen, setOpen] = useState(isWanted);
     const element = useRef<HTMLDetailsElement>(null);
     useEffect(() => {
-        if (isWanted) element.current?.scrollIntoView();
+        if (!isWanted) return;
+        setOpen(true);
+        element.current?.scrollIntoView();
     }, [isWanted]);
 
     return (
