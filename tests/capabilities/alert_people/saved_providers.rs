@@ -1,5 +1,7 @@
 //! An administrator enters the mail server and an SMS gateway, instead of writing them into the configuration.
 
+mod changes;
+
 use std::time::Duration;
 
 use alphorn_tests::alerts::{ALERTS, command, number, nurse, officer, plan, raise, set_profile, until};
@@ -130,7 +132,7 @@ async fn a_saved_mail_server_carries_all_mail_at_once_and_after_a_restart_until_
     assert_hidden(&server, &root, &[PASSWORD]).await;
 
     root.delete(&format!("{ALERTS}/providers/email")).await.expect_ok();
-    assert_eq!(saved(&root).await["email"], json!({ "settings": null, "obstacle": null }));
+    assert_eq!(saved(&root).await["email"], json!({ "settings": null, "error": null, "obstacle": null }));
     assert_eq!(root.get(&invitations).await.expect_ok()["available"], false);
     assert_eq!(
         root.get(&format!("{ALERTS}/channels")).await.expect_ok()["channels"][0]["providers"],
@@ -204,6 +206,7 @@ async fn a_saved_gateway_reaches_the_allowed_numbers_and_keeps_its_secrets_to_it
     save(&root, &returned, MOBILE).await;
     failure(&root, &with(&described(&other), &json!({ "headers": null })), MOBILE).await;
     assert!(other.messages("").is_empty());
+    failure(&root, &with(&returned, &json!({ "headers": "" })), MOBILE).await;
 
     let alert = raise(&officer, plan("Fire")).await;
     until("the text message", async || !gateway.messages("Fire").is_empty()).await;
@@ -299,4 +302,32 @@ async fn the_fallback_of_the_file_works_with_and_without_a_saved_mail_server() {
     entered.set(Behaviour::Die);
     raise(&officer, plan("Storm")).await;
     until("the third alert", async || has(&fallback, "Storm")).await;
+}
+
+#[tokio::test]
+async fn pasted_tokens_lose_their_blanks_and_passwords_keep_them() {
+    let ((_server, root), (smtp, form), mock) =
+        (start("").await, mail_server().await, Mock::start().await.unwrap());
+    let (url, pasted) = (format!("http://{}", mock.address), " a-secret ");
+
+    save(&root, &with(&form, &json!({ "password": pasted })), ROOT).await;
+    assert!(smtp.mails()[0].greeting.contains(&BASE64_STANDARD.encode(format!("\0chat\0{pasted}"))));
+
+    mock.respond(200, r#"{"token_type": "Bearer", "expires_in": 3599, "access_token": "a-token"}"#);
+    let oauth = json!({ "password": pasted, "token_url": format!("{url}/token"), "client_id": "app" });
+    save(&root, &with(&form, &oauth), ROOT).await;
+    assert!(mock.calls("/token")[0].body.split('&').any(|field| field == "client_secret=a-secret"));
+
+    let account = json!({
+        "prefixes": ["+417"], "url": url, "user": "alphorn", "password": pasted, "sender": "Hospital",
+        "callback_token": format!("{TOKEN}\n"),
+    });
+    for (preset, response, sent) in [
+        ("vonage", r#"{"messages": [{"status": "0"}]}"#, "api_secret=a-secret&"),
+        ("kannel", "0: Accepted for delivery", "password=+a-secret+&"),
+    ] {
+        mock.respond(200, response);
+        save(&root, &with(&account, &json!({ "preset": preset })), MOBILE).await;
+        assert!(mock.has_accepted(sent), "{:?}", mock.calls(""));
+    }
 }

@@ -4,6 +4,7 @@ use crate::arguments::{AlertCommand, AlertRequest};
 use crate::phone_setup::{CONTROL_PATH, TestCallResult};
 use crate::provider_setup::{self, SavedProviderTest};
 use alphorn_alert_channels::{
+    country::Country,
     phone_numbers::parse_number,
     provider::{Provider as _, ProviderError, test_message},
 };
@@ -11,6 +12,7 @@ use alphorn_config::Config;
 use alphorn_host::control::{Operation, client, execute};
 use alphorn_host::output::Output;
 use alphorn_host::show::{is, items, table, text, timestamp};
+use alphorn_http::settings::Settings;
 use alphorn_mail::config::Email;
 use alphorn_model::alert::Channel;
 use alphorn_model::{SystemEntropy, phone};
@@ -111,10 +113,13 @@ async fn test_saved(config: &Config, to: &str) -> anyhow::Result<Option<Value>> 
 }
 
 async fn test_call(config: &Config, output: Output, to: &str) -> anyhow::Result<()> {
-    let to = parse_number(to, config.section::<AlertsConfig>().country_code())
-        .context("expected a number such as +41795550102 or 4711")?;
+    let country = Country {
+        configured: config.section::<AlertsConfig>().country_code(),
+        settings: Settings::default(),
+    };
+    let to = parse_number(to, country.code()).context("expected a number such as +41795550102 or 4711")?;
     let mut results = Vec::new();
-    for system in voice(config)?.systems {
+    for system in voice(config, &country)?.systems {
         // Only a running server knows the system that is connected by SIP.
         if !system.is_set_up() {
             if matches!(client::connect(&config.data_dir).await, Ok(Some(_))) {

@@ -29,11 +29,11 @@ pub struct AlertsConfig {
     /// a gateway, because people enter their own numbers.
     pub sms_prefixes: Vec<String>,
     /// The country of phone numbers in national format, for example `41`. By default, it is that of `sms_prefixes`, if they
-    /// have only one.
+    /// have only one, or else that of the first prefix of the SMS gateway that was last saved on the page "Channels".
     pub country_code: Option<u16>,
     /// A number that receives a test message from each gateway that was not used for an hour.
     pub(crate) sms_test_number: Option<String>,
-    /// PEM file with additional certificate authorities that are trusted for SMS gateways.
+    /// PEM file with additional certificate authorities that are trusted for the SMS gateways of this file.
     pub(crate) sms_ca_file: Option<PathBuf>,
     /// Hosts with private addresses to which outgoing webhooks can be sent, for example `["tickets.example.org"]`.
     pub(crate) webhook_internal_hosts: Vec<String>,
@@ -63,7 +63,7 @@ impl AlertsConfig {
 }
 
 /// Returns the country code of the beginnings of numbers, if all have the same.
-pub(crate) fn only_country<'a>(prefixes: impl Iterator<Item = &'a String>) -> Option<u16> {
+fn only_country<'a>(prefixes: impl Iterator<Item = &'a String>) -> Option<u16> {
     let mut codes = prefixes.map(|prefix| phone::country_code_of(prefix));
     let first = codes.next()?;
     first.filter(|_| codes.all(|code| code == first))

@@ -11,6 +11,7 @@ use alphorn_host::node::Node;
 use alphorn_model::{Refusal, TimestampMs, alert::Channel};
 
 use crate::channel_status::{ChannelStatus, GatewayStatus};
+use crate::providers::slot::{ProviderForm, Slot};
 use crate::texts::{DeliveryTexts, Texts};
 use crate::{health::ordinary_budget, locations, service::Alerts};
 
@@ -60,6 +61,8 @@ async fn channels(alerts: Alerts) -> Result<Vec<Finding>, Refusal> {
     let list = alerts.channel_list().await?;
     let used = list.channels.iter().filter(|status| !status.providers.is_empty());
     let mut findings: Vec<_> = used.flat_map(|status| channel(&alerts, status)).collect();
+    findings.extend(unusable(&alerts, "e-mail", &alerts.settings.mail_slot));
+    findings.extend(unusable(&alerts, "sms", &alerts.settings.sms_slot));
     findings.push(gateways(&alerts, &list.failing_gateways));
     for name in &list.refused_sources {
         let found = format!("a request of {name} was refused within the last day");
@@ -71,6 +74,17 @@ async fn channels(alerts: Alerts) -> Result<Vec<Finding>, Refusal> {
         );
     }
     Ok(findings)
+}
+
+/// A saved provider that cannot be opened is missing from the list of its channel.
+fn unusable<F: ProviderForm>(alerts: &Alerts, check: &'static str, slot: &Slot<F>) -> Option<Finding> {
+    let (name, error) = (F::NAME, slot.saved.error().filter(|_| !slot.is_in_file)?);
+    let texts = Texts::of(alerts.settings.language);
+    let warning = texts.labelled(texts.provider_failing, &format!("{name}\n{error}"));
+
+    let found = format!("the saved provider {name} cannot be used: {error}");
+    let finding = Finding::problem(check, found, "enter it again on the page \"Channels\", or remove it");
+    Some(finding.about(name).announced(Announcement::Officers(warning)))
 }
 
 /// Users choose their gateways, so all of them together are one finding.
@@ -124,8 +138,15 @@ fn channel(alerts: &Alerts, status: &ChannelStatus) -> Vec<Finding> {
         };
         findings.push(finding.about(name));
     }
+
+    let route = alerts.settings.route(status.channel);
+    if route.test_address.is_some() && alerts.settings.test_address(status.channel).is_none() {
+        let found = "`alerts.sms_test_number` cannot be dialled, so the gateway gets no test messages";
+        findings.push(Finding::fault(check, found, "write it like +41795550102").about("test-number"));
+    }
+
     let remedy = "raise it in the section [alerts]";
-    if status.sent >= ordinary_budget(alerts.settings.route(status.channel)).max(1) {
+    if status.sent >= ordinary_budget(route).max(1) {
         let finding = Finding::fault(
             check,
             "half of the daily budget is used up, and the rest is for critical alerts",

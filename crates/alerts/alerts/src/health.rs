@@ -174,7 +174,8 @@ async fn test_if_due(alerts: &Alerts, channel: Channel, provider: &dyn Provider)
     let read = alerts.read(move |reader| {
         Ok((reader.provider_health(channel, &name, now)?, !reader.alert_role_holders("", 1)?.is_empty()))
     });
-    let ((health, is_in_use), to) = (read.await?, alerts.settings.route(channel).test_address.as_deref());
+    let ((health, is_in_use), to) = (read.await?, alerts.settings.test_address(channel));
+    let to = to.as_deref();
     // A gateway that cannot be tested has at least to respond.
     let contact =
         health.checked_at.filter(|_| to.is_none()).and_then(|_| provider.reconnect(health.error.as_deref()));

@@ -1,7 +1,7 @@
 //! Trying, saving and removing the mail server and the SMS gateway that administrators enter.
 
+use alphorn_alert_channels::country;
 use alphorn_alert_channels::provider::{Provider, ProviderError, test_message, with_timeout};
-use alphorn_alert_tables::prelude::*;
 use alphorn_host::{premises, setting_maps};
 use alphorn_mail::saved::ensure;
 use alphorn_model::{
@@ -13,12 +13,11 @@ use alphorn_model::{
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value};
+use serde_json::{Map, json};
 
 use crate::{
     commands::{audit, conflict},
-    config::only_country,
-    health::{error_text, ordinary_budget, record_test},
+    health::{error_text, record_test},
     locations::provider_id,
     providers::{
         failure::TestCause,
@@ -98,14 +97,14 @@ impl Alerts {
         if !form.prefixes().is_empty() {
             action = action.with("numbers", form.prefixes().to_vec());
         }
-        if let Err(error) = self.try_provider(F::CHANNEL, &*provider, &to).await? {
+        if let Err(error) = self.try_provider(&*provider, &to).await {
             action.refused = Some("M_CONNECTION_FAILED".to_owned());
             engine.append_facts(Aggregate::Server, vec![audit(action)]).await?;
             return Ok(Some(TestFailure { cause: TestCause::of(&error), detail: describe(&form, &error) }));
         }
 
         let is_other_host = provider.host() != slot.host();
-        self.store_provider(slot, engine.seal(F::SETTING, &form).into(), is_other_host, action).await?;
+        self.store_provider(slot, Some(&form), is_other_host, action).await?;
         if is_other_host && F::CHANNEL == Channel::Sms {
             // The messages that the previous gateway has lost do not count against this one.
             self.record(vec![AlertProgressFact::TextDelivered { provider: F::NAME.to_owned() }]).await?;
@@ -121,20 +120,24 @@ impl Alerts {
     ) -> Result<(), Refusal> {
         self.engine.without_fallback().check_feature(Feature { level: SIXTH, path: F::SETTING }).await?;
         let action = AuditAction::new(actor, F::ACTION).with("removed", true);
-        self.store_provider(slot, Value::Null, true, action).await
+        self.store_provider(slot, None, true, action).await
     }
 
     /// Changes the setting. Whether the previous host works without the Internet says nothing about another one.
     async fn store_provider<F: ProviderForm>(
         &self,
         slot: &Slot<F>,
-        sealed: Value,
+        form: Option<&F>,
         is_other_host: bool,
         action: AuditAction,
     ) -> Result<(), Refusal> {
         let (engine, id) = (self.engine.without_fallback(), provider_id(F::CHANNEL, slot));
+        let sealed = form.map(|form| engine.seal(F::SETTING, form));
+        let country_code = form.and_then(F::country_code);
+
         let decision = engine.decide(Aggregate::Server, move |reader| {
-            let mut changes = Map::from_iter([(F::SETTING.to_owned(), sealed.clone())]);
+            let mut changes = Map::from_iter([(F::SETTING.to_owned(), json!(sealed))]);
+            changes.extend(country_code.map(|code| (country::SETTING.to_owned(), code.into())));
             let mut locations = setting_maps::read(reader, premises::SETTING)?;
             if is_other_host && locations.remove(&id).is_some() {
                 changes.insert(premises::SETTING.to_owned(), locations.into());
@@ -151,7 +154,8 @@ impl Alerts {
             return Ok(text.trim().to_owned());
         }
 
-        let country_code = self.settings.country_code.or_else(|| only_country(form.prefixes().iter()));
+        let country = &self.settings.country;
+        let country_code = country.configured.or_else(|| form.country_code()).or_else(|| country.code());
         let number =
             phone::parse(text, country_code).map_err(|error| Refusal::invalid_param(error.to_string()))?;
         ensure(
@@ -161,21 +165,10 @@ impl Alerts {
         Ok(number)
     }
 
-    /// Returns the provider's response, unless the budget forbids a test.
-    async fn try_provider(
-        &self,
-        channel: Channel,
-        provider: &dyn Provider,
-        to: &str,
-    ) -> Result<Result<(), ProviderError>, Refusal> {
-        let now = self.engine.now_ms();
-        let used = self.engine.read(move |reader| Ok(reader.used_alert_budget(channel, now)?)).await?;
-        if used >= ordinary_budget(self.settings.route(channel)) {
-            return Err(conflict("the remaining budget is reserved for critical alerts"));
-        }
-
+    /// The budget does not limit this, so that a provider can be replaced during a large incident.
+    async fn try_provider(&self, provider: &dyn Provider, to: &str) -> Result<(), ProviderError> {
         let message = test_message(self.engine.entropy(), self.settings.language, to);
-        Ok(with_timeout(provider.send(&message)).await)
+        with_timeout(provider.send(&message)).await
     }
 
     /// Sends a test message to an e-mail address or a number. `None` if no saved provider is in force for it.
@@ -195,7 +188,7 @@ impl Alerts {
         let Some(entered) = slot.in_force() else { return Ok(None) };
         let to = self.test_recipient(&entered.form, to)?;
 
-        let error = self.try_provider(F::CHANNEL, slot, &to).await?.err();
+        let error = self.try_provider(slot, &to).await.err();
         let error = error.map(|error| describe(&entered.form, &error));
         record_test(&self.engine, (F::CHANNEL, F::NAME), true, error.clone()).await?;
         Ok(Some(SavedProviderTest { name: F::NAME.to_owned(), error }))

@@ -5,7 +5,10 @@ use std::{
     sync::{Arc, OnceLock, Weak, atomic::AtomicU64},
 };
 
-use alphorn_alert_channels::{provider::Route, sms::report::SmsCallback, voice::Voice};
+use alphorn_alert_channels::{
+    country::Country, phone_numbers::is_number_prefix, provider::Route, sms::report::SmsCallback,
+    voice::Voice,
+};
 use alphorn_egress::Egress;
 use alphorn_emergency_journal::AlertSender;
 use alphorn_engine::{Engine, ReadError, budget::Caller};
@@ -16,6 +19,7 @@ use alphorn_model::{
     Aggregate, Fact, OwnedUserId, Refusal, RoomVersionId, UserId,
     alert::{Channel, Language, SERVICE_LOCALPART},
     fact::{AlertProgressFact, AlertSetupFact, LogFact, WebhookFact},
+    phone,
 };
 use alphorn_store::Reader;
 use alphorn_worker::clock::Instant;
@@ -53,8 +57,8 @@ pub struct Settings {
     pub(crate) sms_callbacks: Vec<SmsCallback>,
     /// How people are called.
     pub voice: Voice,
-    /// The country code of the configuration.
-    pub(crate) country_code: Option<u16>,
+    /// The country of numbers in national format.
+    pub(crate) country: Country,
     /// The client for outgoing webhooks and CAP feeds.
     pub webhook_egress: Egress,
     /// The copies of the other sites.
@@ -211,7 +215,13 @@ impl Settings {
 
     /// The country code for numbers in national format, such as `41`.
     pub fn country_code(&self) -> Option<u16> {
-        self.country_code.or_else(|| self.sms_slot.in_force()?.client.country_code)
+        self.country.code()
+    }
+
+    /// Where the regular test messages of a channel go. `None` also if the configured number cannot be dialled.
+    pub(crate) fn test_address(&self, channel: Channel) -> Option<String> {
+        let text = self.route(channel).test_address.as_ref()?;
+        if is_number_prefix(text) { Some(text.clone()) } else { phone::parse(text, self.country_code()).ok() }
     }
 
     /// Returns true if the configuration does not rule out a number, or all numbers with this beginning.

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use alphorn_alert_channels::mail::{MailProvider, pace};
 use alphorn_alert_channels::{
+    country::Country,
     phone_numbers::AllowedNumbers,
     provider::{Provider, Route},
     voice::{Asterisk, AsteriskSettings, PhoneSystem, Sip, Speech, Voice},
@@ -17,6 +18,7 @@ use alphorn_host::control::response;
 use alphorn_host::identity::SigningKey;
 use alphorn_host::node;
 use alphorn_host::node::Node;
+use alphorn_http::settings::Settings as LogSettings;
 use alphorn_mail::config::Email;
 use alphorn_mail::saved::Saved;
 use alphorn_mail::start::mailer_of;
@@ -81,6 +83,7 @@ pub fn start(
     let alerts = config.section::<AlertsConfig>();
     let mail_slot = Slot::new(Saved::follow(node), config.section::<Email>().server.is_some());
     let sms_slot = Slot::new(Saved::follow(node), !alerts.sms_gateways.is_empty());
+    let country = Country { configured: alerts.country_code(), settings: LogSettings::follow(engine) };
 
     let settings = Settings {
         base_url: config.public_base_url.as_deref().unwrap_or_default().trim_end_matches('/').to_owned(),
@@ -99,8 +102,8 @@ pub fn start(
         sms_slot,
         sms_prefixes: config.section::<AlertsConfig>().sms_prefixes.clone(),
         sms_callbacks: alerts.sms_gateways.iter().filter_map(gateway::callback).collect(),
-        voice: voice(config)?,
-        country_code: config.section::<AlertsConfig>().country_code(),
+        voice: voice(config, &country)?,
+        country,
         webhook_egress: webhook_egress(config)?,
     };
     settings.voice.sip.follow(engine);
@@ -203,7 +206,7 @@ pub fn control_routes(alerts: Alerts) -> Router {
 }
 
 /// Returns the configured phone systems.
-pub(crate) fn voice(config: &Config) -> anyhow::Result<Voice> {
+pub(crate) fn voice(config: &Config, country: &Country) -> anyhow::Result<Voice> {
     let (voice, audio_url) =
         (&config.section::<AlertsConfig>().voice, audio_url(config).unwrap_or_default().to_owned());
     let authorities = voice.ca_file.as_ref().map(std::fs::read).transpose();
@@ -216,7 +219,6 @@ pub(crate) fn voice(config: &Config) -> anyhow::Result<Voice> {
     ));
     let (mut systems, numbers) =
         (Vec::new(), Arc::new(AllowedNumbers::new(&voice.prefixes, &voice.extensions)));
-    let country_code = config.section::<AlertsConfig>().country_code();
     for system in &voice.asterisk {
         let asterisk = Asterisk::new(AsteriskSettings {
             name: system.name.clone(),
@@ -225,15 +227,18 @@ pub(crate) fn voice(config: &Config) -> anyhow::Result<Voice> {
             endpoint: system.endpoint.clone(),
             caller_id: system.caller_id.clone(),
             ring_seconds: voice.ring_seconds,
-            country_code,
+            country: country.clone(),
             egress: Egress::new(Destinations::All, ASTERISK_TIMEOUT, authorities.as_deref())?,
             speech: Arc::clone(&speech),
             entropy: Arc::new(SystemEntropy),
         });
         systems.push(PhoneSystem::Asterisk(asterisk, Arc::clone(&numbers)));
     }
-    let sip =
-        Arc::new(Sip::new(Arc::clone(&speech), Duration::from_secs(voice.ring_seconds.into()), country_code));
+    let sip = Arc::new(Sip::new(
+        Arc::clone(&speech),
+        Duration::from_secs(voice.ring_seconds.into()),
+        country.clone(),
+    ));
     systems.push(PhoneSystem::Sip(Arc::clone(&sip)));
     let providers = systems.iter().map(|system| Arc::new(system.clone()) as Arc<dyn Provider>).collect();
     let route = Route { providers, messages_per_day_max: voice.max_calls_per_day, test_address: None };

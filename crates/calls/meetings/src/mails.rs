@@ -49,8 +49,7 @@ fn address_of(reader: &Reader<'_>, invitee: &str) -> Result<Option<String>, Read
 /// Sends e-mails until the future is dropped. `changes` changes when a meeting or the mail server is saved.
 pub(crate) async fn send_mails(meetings: Meetings, changes: watch::Receiver<()>) {
     let round = || async {
-        let Some(mailer) = meetings.settings.mail.current() else { return Ok(NextRound::OnTrigger) };
-        Ok(if meetings.send_waiting(&mailer).await? {
+        Ok(if meetings.settings.mail.current().is_none() || meetings.send_waiting().await? {
             NextRound::OnTrigger
         } else {
             NextRound::Within(RETRY_INTERVAL)
@@ -61,20 +60,20 @@ pub(crate) async fn send_mails(meetings: Meetings, changes: watch::Receiver<()>)
 }
 
 impl Meetings {
-    /// Returns false if the mail server has deferred an e-mail.
-    async fn send_waiting(&self, mailer: &Mailer) -> anyhow::Result<bool> {
+    /// Returns false if the mail server has deferred an e-mail, or was removed.
+    async fn send_waiting(&self) -> anyhow::Result<bool> {
         let (mut after, mut is_complete) = ((String::new(), String::new()), true);
         loop {
             let page = self.engine.read(move |reader| Ok(reader.waiting_mails(&after, PAGE)?)).await?;
             for (id, invitee) in &page {
-                is_complete &= self.send_one(mailer, id, invitee).await?;
+                is_complete &= self.send_one(id, invitee).await?;
             }
             let Some(last) = page.into_iter().next_back() else { return Ok(is_complete) };
             after = last;
         }
     }
 
-    async fn send_one(&self, mailer: &Mailer, id: &str, invitee: &str) -> anyhow::Result<bool> {
+    async fn send_one(&self, id: &str, invitee: &str) -> anyhow::Result<bool> {
         let (service, key) = (self.clone(), (id.to_owned(), invitee.to_owned()));
         let read = self.engine.read(move |reader| {
             let (id, invitee) = key;
@@ -95,6 +94,7 @@ impl Meetings {
                 failure = Some("the meeting was over".to_owned());
                 break;
             }
+            let Some(mailer) = self.settings.mail.next_turn().await else { return Ok(false) };
             match mailer.send_event(&address, mail).await {
                 Ok(()) => {}
                 Err(MailError::Deferred(_)) => return Ok(false),

@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use alphorn_config::Config;
 use alphorn_egress::{Destinations, Egress};
+use alphorn_host::checks::Check;
+use alphorn_host::doctor::Finding;
 use alphorn_host::node::Node;
 use alphorn_http::App;
 use anyhow::Context as _;
@@ -30,6 +32,12 @@ pub fn start(node: &Node, app: &App) -> anyhow::Result<Router<App>> {
     };
     let service = Threepids::new(settings);
     app.set_third_parties(Arc::<Threepids>::clone(&service));
+    if service.settings.email.is_some() {
+        let check = Check::often("addresses", "people/email-addresses.md");
+        node.checks.add(check, &service, async |service: Arc<Threepids>| {
+            Ok(Vec::from_iter(service.settings.email.as_ref().and_then(missing_mail_server)))
+        });
+    }
     if !config.section::<AddressesConfig>().identity_servers.is_empty() {
         let service = Arc::clone(&service);
         let unbind = move |engine| unbind_deactivated_accounts(Arc::clone(&service), engine);
@@ -38,6 +46,15 @@ pub fn start(node: &Node, app: &App) -> anyhow::Result<Router<App>> {
         node.start_on_one_node("bound-invites", move |_| forward_queued_invites(app.clone()));
     }
     Ok(crate::routes(service))
+}
+
+fn missing_mail_server(email: &EmailSettings) -> Option<Finding> {
+    let loss = match email.registration {
+        Requirement::Required => "register or confirm an address",
+        Requirement::Off | Requirement::Optional => "confirm an address",
+    };
+    let found = format!("`addresses.validate` is on without a mail server, so nobody can {loss}");
+    (!email.can_send()).then(|| Finding::fault("addresses", found, "set one up on the page \"Channels\""))
 }
 
 fn read(path: &Path) -> anyhow::Result<Vec<u8>> {

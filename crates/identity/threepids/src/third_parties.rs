@@ -26,7 +26,10 @@ fn alternatives(requirement: Option<Requirement>, without: Option<Stage>, with: 
 impl ThirdParties for Threepids {
     fn registration_flows(&self) -> Vec<Vec<Stage>> {
         let captcha = self.settings.captcha.as_ref().map(|captcha| captcha.registration);
-        let email = self.settings.email.as_ref().map(|email| email.registration);
+        // Without a mail server, a required address keeps registration closed.
+        let is_offered =
+            |email: &&EmailSettings| email.registration == Requirement::Required || email.can_send();
+        let email = self.settings.email.as_ref().filter(is_offered).map(|email| email.registration);
         let mut flows = Vec::new();
         for first in alternatives(captcha, None, Stage::Captcha) {
             // The dummy stage keeps a flow from ending before the client could add an address.

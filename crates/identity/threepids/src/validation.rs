@@ -230,7 +230,8 @@ impl Threepids {
             }
             Purpose::Password => email.password_reset,
         };
-        let Some(email) = self.settings.email.as_ref().filter(is_offered) else {
+        let Some(email) = self.settings.email.as_ref().filter(is_offered).filter(|email| email.can_send())
+        else {
             return unsupported(purpose);
         };
         let address = request.email.as_deref().and_then(parse_address);

@@ -86,7 +86,11 @@ impl MailServerSettings {
             *text = String::from(text.trim());
             check_line(name, text, 0..=FIELD_CHARS_MAX)?;
         }
-        self.authority = String::from(self.authority.trim());
+        // Blanks can be part of a password, but not of a secret of OAuth.
+        let secret = self.password.as_mut().filter(|_| !self.token_url.is_empty());
+        for text in secret.into_iter().chain([&mut self.authority]) {
+            *text = String::from(text.trim());
+        }
 
         let is_name = self.server.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._".contains(&byte));
         ensure(

@@ -45,8 +45,10 @@ pub async fn send_invitations(engine: Engine, source: Arc<MailSource>) {
     worker
         .run_with((&engine, source, HashMap::new()), |(engine, source, deferred)| {
             Box::pin(async move {
-                let Some(mailer) = source.current() else { return Ok(NextRound::OnTrigger) };
-                send_waiting(engine, &mailer, deferred).await?;
+                if source.current().is_none() {
+                    return Ok(NextRound::OnTrigger);
+                }
+                send_waiting(engine, source, deferred).await?;
 
                 let wait_ms = deferred
                     .values()
@@ -71,7 +73,7 @@ enum SendError {
 /// position.
 async fn send_waiting(
     engine: &Engine,
-    mailer: &Mailer,
+    source: &MailSource,
     deferred: &mut HashMap<Position, TimestampMs>,
 ) -> Result<(), SendError> {
     let now = engine.now_ms();
@@ -84,12 +86,13 @@ async fn send_waiting(
             if deferred.contains_key(&mail.position) {
                 continue;
             }
+            let Some(mailer) = source.next_turn().await else { return Ok(()) };
             if !is_connected {
                 // Each attempt replaces the invitation, which is useless if the mail server does not answer.
                 mailer.check_connection().await?;
                 is_connected = true;
             }
-            let sent = send_one(engine, mailer, mail).await;
+            let sent = send_one(engine, &mailer, mail).await;
             if !matches!(sent, Ok(true)) {
                 // An e-mail that always fails must not delay the others.
                 deferred.insert(mail.position, engine.now_ms().saturating_add(DEFERRED_MS));
@@ -120,7 +123,6 @@ async fn send_one(engine: &Engine, mailer: &Mailer, mail: &InvitationMail) -> Re
         .await?;
     let text = InvitationText::new(&mail.language, name.as_deref(), organisation.as_deref());
     let link = format!("{}/#/invitation/{}", mailer.base_url(), invitation.code);
-    quota::wait_for_turn().await;
     let failure = match mailer.send(&address, name.as_deref(), text.subject(), text.body(&link), None).await {
         Ok(()) => None,
         Err(MailError::Deferred(reason)) => {

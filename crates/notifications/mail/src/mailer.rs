@@ -325,7 +325,6 @@ impl Mailer {
     /// # Errors
     /// Why the mail server has not accepted it.
     pub async fn send_event(&self, address: &str, mail: EventMail) -> Result<(), MailError> {
-        crate::quota::wait_for_turn().await;
         let refused = |error: &dyn std::error::Error| MailError::Refused(error.to_string());
         let mut message = Message::builder().from(self.sender.clone()).to(parse_address(address)?.into());
         if let Some(organiser) = mail.reply_to.and_then(|address| parse_address(&address).ok()) {

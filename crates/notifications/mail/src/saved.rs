@@ -32,10 +32,23 @@ pub struct Entered<F: Form> {
     pub client: F::Client,
 }
 
+impl<F: Form> Entered<F> {
+    /// Opens a value of the setting.
+    ///
+    /// # Errors
+    /// Why the provider cannot be used.
+    pub fn open(engine: &Engine, sealed: &str, base_url: &str) -> Result<Self, String> {
+        let unreadable = "its settings are damaged, or were sealed with another signing key";
+        let form: F = engine.open(F::SETTING, sealed).ok_or(unreadable)?;
+        let client = form.client(base_url).map_err(|refusal| refusal.message)?;
+        Ok(Self { form, client })
+    }
+}
+
 /// A value of the setting, and what it contains.
 struct Opened<F: Form> {
     sealed: String,
-    entered: Option<Arc<Entered<F>>>,
+    entered: Result<Arc<Entered<F>>, String>,
 }
 
 /// Follows the setting of a form.
@@ -61,25 +74,31 @@ impl<F: Form> Saved<F> {
         }
     }
 
-    /// Returns what is saved now.
+    /// Returns what is saved now, if it can be used.
     pub fn current(&self) -> Option<Arc<Entered<F>>> {
+        self.state()?.ok()
+    }
+
+    /// Returns why what is saved cannot be used.
+    pub fn error(&self) -> Option<String> {
+        self.state()?.err()
+    }
+
+    fn state(&self) -> Option<Result<Arc<Entered<F>>, String>> {
         let mut opened = self.opened.lock();
         let sealed = self.settings.string(F::SETTING);
         if opened.as_ref().map(|opened| &opened.sealed) != sealed.as_ref() {
-            *opened = sealed.map(|sealed| Opened { entered: self.open(&sealed), sealed });
+            *opened = sealed.map(|sealed| self.open(sealed));
         }
-        opened.as_ref()?.entered.clone()
+        opened.as_ref().map(|opened| opened.entered.clone())
     }
 
-    fn open(&self, sealed: &str) -> Option<Arc<Entered<F>>> {
-        let entered = self.engine.open(F::SETTING, sealed).and_then(|form: F| {
-            let client = form.client(&self.base_url).ok()?;
-            Some(Arc::new(Entered { form, client }))
-        });
-        if entered.is_none() {
-            tracing::error!(setting = F::SETTING, "a saved provider cannot be used: enter it again");
+    fn open(&self, sealed: String) -> Opened<F> {
+        let entered = Entered::open(&self.engine, &sealed, &self.base_url).map(Arc::new);
+        if let Err(error) = &entered {
+            tracing::error!(setting = F::SETTING, error, "a saved provider cannot be used: enter it again");
         }
-        entered
+        Opened { sealed, entered }
     }
 }
 
@@ -96,7 +115,7 @@ pub fn ensure(condition: bool, message: &str) -> Result<(), Refusal> {
 /// # Errors
 /// If they are not in PEM format.
 pub fn authority_of(field: &str) -> Result<Option<&[u8]>, Refusal> {
-    let pem = Some(field.as_bytes()).filter(|_| !field.trim().is_empty());
+    let pem = (!field.trim().is_empty()).then_some(field.as_bytes());
     ensure(
         pem.is_none_or(|pem| alphorn_egress::parse_roots(pem).is_ok()),
         "the certificate must be in PEM format, which starts with -----BEGIN CERTIFICATE-----",

@@ -25,4 +25,11 @@ impl MailSource {
             }
         }
     }
+
+    /// Waits until the quota allows an invitation, and returns the mailer that is in force then.
+    pub async fn next_turn(&self) -> Option<Arc<Mailer>> {
+        self.current()?;
+        quota::wait_for_turn().await;
+        self.current()
+    }
 }

@@ -17,7 +17,7 @@ use tokio_tungstenite::{
 };
 
 use super::{Speech, events::Events};
-use crate::provider::ProviderError;
+use crate::{country::Country, provider::ProviderError};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 const EVENT_BYTES_MAX: usize = 64 << 10;
@@ -37,7 +37,7 @@ pub struct AsteriskSettings {
     /// How long a phone rings.
     pub ring_seconds: u32,
     /// The country whose emergency numbers are never called.
-    pub country_code: Option<u16>,
+    pub country: Country,
     /// The HTTP client.
     pub egress: Egress,
     /// Speaks texts.

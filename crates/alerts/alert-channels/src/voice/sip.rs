@@ -24,7 +24,7 @@ use super::{
     speech::{Recording, Speech},
 };
 use crate::phone_numbers::is_emergency_number;
-use crate::{phone_numbers::AllowedNumbers, provider::ProviderError};
+use crate::{country::Country, phone_numbers::AllowedNumbers, provider::ProviderError};
 
 /// The name of the setting, and the purpose under which it is sealed.
 pub const SETTING: &str = "phone_system";
@@ -67,7 +67,7 @@ impl Line {
 pub struct Sip {
     pub(super) speech: Arc<Speech>,
     ring_time: Duration,
-    pub(super) country_code: Option<u16>,
+    country: Country,
     /// The command line has no log.
     source: OnceLock<(Engine, Settings)>,
     line: Mutex<Option<Arc<Line>>>,
@@ -75,8 +75,8 @@ pub struct Sip {
 
 impl Sip {
     /// It has no settings until it follows the log.
-    pub const fn new(speech: Arc<Speech>, ring_time: Duration, country_code: Option<u16>) -> Self {
-        Self { speech, ring_time, country_code, source: OnceLock::new(), line: Mutex::new(None) }
+    pub const fn new(speech: Arc<Speech>, ring_time: Duration, country: Country) -> Self {
+        Self { speech, ring_time, country, source: OnceLock::new(), line: Mutex::new(None) }
     }
 
     /// Takes its settings from the log.
@@ -103,7 +103,7 @@ impl Sip {
 
     /// Returns true if it may call a number.
     pub fn allows(&self, number: &str) -> bool {
-        self.current().is_some_and(|line| line.allows(number, self.country_code))
+        self.current().is_some_and(|line| line.allows(number, self.country.code()))
     }
 
     /// Calls a number, which the caller has checked.

@@ -87,7 +87,7 @@ impl PhoneSystem {
     pub fn allows(&self, number: &str) -> bool {
         match self {
             Self::Asterisk(system, numbers) => {
-                numbers.contains(number) && !is_emergency_number(number, system.settings.country_code, "")
+                numbers.contains(number) && !is_emergency_number(number, system.settings.country.code(), "")
             }
             Self::Sip(system) => system.allows(number),
         }
@@ -95,7 +95,7 @@ impl PhoneSystem {
 
     /// Starts a call. All attempts at one call have the same id.
     pub async fn dial(&self, id: &str, to: Dialling<'_>) -> Result<Call, ProviderError> {
-        if matches!(self, Self::Asterisk(system, _) if is_emergency_number(to.number, system.settings.country_code, ""))
+        if matches!(self, Self::Asterisk(system, _) if is_emergency_number(to.number, system.settings.country.code(), ""))
         {
             return Err(ProviderError::Refused("emergency services are never called".to_owned()));
         }

@@ -73,6 +73,8 @@ pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
 struct SlotState<F> {
     /// What is saved. It is not used while the configuration has such a provider.
     settings: Option<F>,
+    /// Why what is saved cannot be used, in English. `settings` is null then.
+    error: Option<String>,
     /// Why nothing can be saved.
     obstacle: Option<SetupObstacle>,
 }
@@ -84,6 +86,8 @@ struct SavedProviders {
     sms: SlotState<SmsGatewaySettings>,
     /// The URL to which an SMS gateway reports, without its token.
     callback_url: String,
+    /// The country of numbers in national format, such as `41`.
+    country_code: Option<u16>,
 }
 
 /// A provider, and where its test message goes.
@@ -111,6 +115,7 @@ async fn require_administrator(session: &Session) -> Result<()> {
 fn state<F: ProviderForm>(session: &Session, slot: &Slot<F>) -> SlotState<F> {
     SlotState {
         settings: slot.saved.current().map(|entered| entered.form.clone().without_secrets()),
+        error: slot.saved.error(),
         obstacle: session.alerts.setup_obstacle(slot),
     }
 }
@@ -123,6 +128,7 @@ async fn show(Request { session, .. }: Request) -> Result<SavedProviders> {
         email: state(&session, &settings.mail_slot),
         sms: state(&session, &settings.sms_slot),
         callback_url: format!("{}{CALLBACK_PATH}", settings.base_url),
+        country_code: settings.country_code(),
     })
 }
 

@@ -8,7 +8,7 @@ use alphorn_alert_channels::{
 };
 use alphorn_mail::form::MailServerSettings;
 use alphorn_mail::saved::{Entered, Form, Saved};
-use alphorn_model::{Refusal, alert::Channel};
+use alphorn_model::{Refusal, alert::Channel, phone};
 use futures_util::future::BoxFuture;
 
 /// The form of a channel's provider.
@@ -32,6 +32,11 @@ pub(crate) trait ProviderForm: Form + Clone {
     /// The beginnings of the numbers that it may send to.
     fn prefixes(&self) -> &[String] {
         &[]
+    }
+
+    /// The country of the first prefix that has one.
+    fn country_code(&self) -> Option<u16> {
+        self.prefixes().iter().find_map(|prefix| phone::country_code_of(prefix))
     }
 
     fn provider(&self, client: &Self::Client) -> Arc<dyn Provider>;

@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::{gateway, slot::ProviderForm};
-use crate::config::{self, check::check_gateway, only_country};
+use crate::config::{self, check::check_gateway};
 
 const PREFIXES_MAX: usize = 100;
 const FIELD_CHARS_MAX: usize = 500;
@@ -31,7 +31,8 @@ const FIELD_CHARS_MAX: usize = 500;
 pub(crate) struct SmsGatewaySettings {
     /// The kind of gateway. Null for one whose request is described here.
     preset: Option<SmsPreset>,
-    /// Text messages are sent only to numbers that start with one of these, such as `+417`.
+    /// Text messages are sent only to numbers that start with one of these, such as `+417`. The first one names the country of
+    /// numbers in national format, unless the configuration does.
     prefixes: Vec<String>,
     /// With a preset: the address of your own gateway. Otherwise a secret: the URL to which each message is sent.
     url: Option<String>,
@@ -71,8 +72,6 @@ pub(crate) struct SmsGatewaySettings {
 pub(crate) struct GatewayClient {
     provider: Arc<dyn Provider>,
     pub(crate) callback: Option<SmsCallback>,
-    /// The country of its prefixes, if they have only one.
-    pub(crate) country_code: Option<u16>,
 }
 
 fn text(secret: Option<&String>) -> &str {
@@ -167,11 +166,7 @@ impl Form for SmsGatewaySettings {
         let described = self.described()?;
         let provider = gateway::client(&described, base_url, authority_of(&self.authority)?)
             .map_err(|error| Refusal::invalid_param(error.to_string()))?;
-        Ok(GatewayClient {
-            provider: Arc::new(provider),
-            callback: gateway::callback(&described),
-            country_code: only_country(self.prefixes.iter()),
-        })
+        Ok(GatewayClient { provider: Arc::new(provider), callback: gateway::callback(&described) })
     }
 }
 
@@ -181,8 +176,10 @@ impl ProviderForm for SmsGatewaySettings {
     const ACTION: &'static str = "alerts.sms_gateway";
 
     fn completed(mut self, stored: Option<&Self>) -> Result<Self, Refusal> {
-        for pasted in [&mut self.user, &mut self.sender, &mut self.authority].into_iter().chain(&mut self.url)
-        {
+        // Blanks can be part of Kannel's password, but not of a token.
+        let token = self.password.as_mut().filter(|_| self.preset != Some(SmsPreset::Kannel));
+        let optional = [self.url.as_mut(), self.callback_token.as_mut(), token].into_iter().flatten();
+        for pasted in optional.chain([&mut self.user, &mut self.sender, &mut self.authority]) {
             *pasted = String::from(pasted.trim());
         }
         for prefix in &mut self.prefixes {

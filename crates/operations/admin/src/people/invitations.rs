@@ -3,6 +3,8 @@
 
 use alphorn_engine::DeviceSignOut;
 use alphorn_http::{App, Json, Result};
+use alphorn_mail::form::{MailServerSettings, SETTING};
+use alphorn_mail::saved::Entered;
 use alphorn_model::{ErrorCode, OwnedUserId, Refusal};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -114,9 +116,10 @@ pub(super) async fn mail_state(call: AdminRequest) -> Result<Json<InvitationMail
     state_of_mails(&call.app).await
 }
 
-/// Returns true if the configuration has a mail server, or an administrator has entered one.
+/// Returns true if the configuration has a mail server, or an administrator has entered one that can be used.
 fn sends_mail(app: &App) -> bool {
-    app.config().email || app.settings().string(alphorn_mail::form::SETTING).is_some()
+    let is_usable = |sealed: String| Entered::<MailServerSettings>::open(app.engine(), &sealed, "").is_ok();
+    app.config().email || app.settings().string(SETTING).is_some_and(is_usable)
 }
 
 async fn state_of_mails(app: &App) -> Result<Json<InvitationMails>> {

@@ -16,6 +16,7 @@ const admin = (section: string): Route => ({ page: "admin", section });
 export const CHECKS: Readonly<Record<string, Remedy & { title: TranslationKey }>> = {
     acme: { title: "adminReadiness.checkCertificate" },
     address: { title: "adminReadiness.checkAddress" },
+    addresses: { title: "adminReadiness.checkMail", page: admin("channels") },
     archive: { title: "adminReadiness.checkArchive" },
     backup: { title: "adminReadiness.checkBackup", page: admin("continuity") },
     bridges: { title: "adminReadiness.checkBridges", page: admin("bridges") },
