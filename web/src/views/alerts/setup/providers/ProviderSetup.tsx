@@ -51,7 +51,8 @@ export function ProviderSetup({ channel }: { channel: Channel }) {
     if (isOpen && channel === "email") return <MailForm saved={value.email.settings ?? null} onClose={close} />;
     if (isOpen) return <SmsForm saved={value.sms.settings ?? null} callbackUrl={value.callback_url} onClose={close} />;
 
-    const { settings, obstacle } = value[channel];
+    const { settings, obstacle, error: damage } = value[channel];
+    const isSaved = !!(settings || damage);
     const isUnused = obstacle === "in_file";
     const summary = summaryOf(value, channel);
     return (
@@ -60,19 +61,30 @@ export function ProviderSetup({ channel }: { channel: Channel }) {
             {settings && (
                 <p className="sm">{t(isUnused ? "adminProviders.unused" : "adminProviders.inUse", { summary })}</p>
             )}
+            {damage && (
+                <div className="al-note critical">
+                    <b>{t("adminProviders.unusable")}</b>
+                    <p className="sm" lang="en">
+                        {damage}
+                    </p>
+                </div>
+            )}
+            {channel === "sms" && value.country_code && (
+                <p className="sm muted">{t("adminProviders.country", { code: `+${value.country_code}` })}</p>
+            )}
             {settings && testedWith && (
                 <p role="status" className="al-note ok">
                     {t("adminProviders.saved", { to: testedWith })}
                 </p>
             )}
-            {(settings || !obstacle) && (
+            {(isSaved || !obstacle) && (
                 <div className="row wrap">
                     {!obstacle && (
                         <Button size="small" onClick={() => setOpen(true)}>
                             {t(settings ? "adminProviders.edit" : LABELS[channel].setUp)}
                         </Button>
                     )}
-                    {settings && (
+                    {isSaved && (
                         <ConfirmButton label={t("alerts.remove")} submit={(api) => api.removeProvider(channel)}>
                             <p>{isUnused ? summary : t(LABELS[channel].removal)}</p>
                         </ConfirmButton>

@@ -36,8 +36,9 @@ export function SmsForm({ saved, callbackUrl, onClose }: FormProps<Settings> & {
     const [reports, setReports] = useState(saved?.has_callback_token ?? false);
     const [token] = useState(newToken);
     const [wantsNewToken, setWantsNewToken] = useState(false);
+    const [dropsHeaders, setDropsHeaders] = useState(false);
 
-    const draft = { preset, format, reports, texts };
+    const draft = { preset, format, reports, dropsHeaders, texts };
     const isKept = keepsSecrets(draft, saved);
     const keepsToken = isKept && !!saved?.has_callback_token && !wantsNewToken;
     const settings = settingsOf(draft, keepsToken ? null : token);
@@ -53,7 +54,14 @@ export function SmsForm({ saved, callbackUrl, onClose }: FormProps<Settings> & {
             {preset ? (
                 <Account preset={preset} isKept={isKept} bind={bind} />
             ) : (
-                <HttpRequest kept={isKept ? saved : null} format={format} onFormat={setFormat} bind={bind} />
+                <HttpRequest
+                    kept={isKept ? saved : null}
+                    format={format}
+                    onFormat={setFormat}
+                    dropsHeaders={dropsHeaders}
+                    onDropHeaders={setDropsHeaders}
+                    bind={bind}
+                />
             )}
             <TextField
                 label="adminProviders.prefixes"
@@ -121,10 +129,12 @@ interface HttpRequestProps {
     kept: Settings | null;
     format: Settings["format"];
     onFormat: (format: Settings["format"]) => void;
+    dropsHeaders: boolean;
+    onDropHeaders: (drops: boolean) => void;
     bind: Bind;
 }
 
-function HttpRequest({ kept, format, onFormat, bind }: HttpRequestProps) {
+function HttpRequest({ kept, format, onFormat, dropsHeaders, onDropHeaders, bind }: HttpRequestProps) {
     const t = useTranslation();
     const hint = t(kept ? "adminProviders.kept" : "adminProviders.neverShown");
     return (
@@ -137,12 +147,17 @@ function HttpRequest({ kept, format, onFormat, bind }: HttpRequestProps) {
                 placeholder={kept ? `${kept.origin}/…` : "https://sms.example.com/v1/messages"}
                 {...bind("url")}
             />
-            <LinesField
-                label="adminProviders.headers"
-                hint={hint}
-                placeholder={kept ? undefined : "Authorization: Bearer …"}
-                {...bind("headers")}
-            />
+            {!dropsHeaders && (
+                <LinesField
+                    label="adminProviders.headers"
+                    hint={hint}
+                    placeholder={kept ? undefined : "Authorization: Bearer …"}
+                    {...bind("headers")}
+                />
+            )}
+            {(kept || dropsHeaders) && (
+                <Checkbox label={t("adminProviders.dropHeaders")} checked={dropsHeaders} onChange={onDropHeaders} />
+            )}
             <Select
                 label={t("adminProviders.format")}
                 value={format}

@@ -50,6 +50,8 @@ export interface Draft {
     preset: Preset | null;
     format: Settings["format"];
     reports: boolean;
+    /** An empty field keeps the saved headers, so removing them is a choice of its own. */
+    dropsHeaders: boolean;
     texts: Texts;
 }
 
@@ -66,7 +68,7 @@ export function keepsSecrets({ preset, texts }: Draft, saved: Settings | null): 
 }
 
 /** `token` is null to keep the saved one. */
-export function settingsOf({ preset, format, reports, texts }: Draft, token: string | null): Settings {
+export function settingsOf({ preset, format, reports, dropsHeaders, texts }: Draft, token: string | null): Settings {
     const hasUser = preset !== null && KINDS[preset].user !== undefined;
     const namesFields = reports && !preset;
     return {
@@ -77,7 +79,7 @@ export function settingsOf({ preset, format, reports, texts }: Draft, token: str
         password: preset ? texts.password || null : "",
         sender: hasUser ? texts.sender : "",
         format,
-        headers: preset ? "" : texts.headers.trim() || null,
+        headers: preset || dropsHeaders ? "" : texts.headers.trim() || null,
         body: preset || format === "query" ? "" : texts.body.trim() || null,
         success_text: preset ? "" : texts.successText,
         callback_token: reports ? token : "",
