@@ -114,19 +114,20 @@ pub(crate) fn all() -> impl Iterator<Item = Plan> {
 /// Returns the templates of incidents. One with the id of an alert's template opens with that alert.
 pub(crate) fn incidents(language: Language) -> [(String, IncidentTemplate); 3] {
     let texts = StandardIncidents::of(language);
-    let all = [
-        ("evacuation", texts.evacuation),
-        ("it-outage", texts.it_outage),
-        ("power-failure", texts.power_failure),
+    let all: [(&str, &[&str]); 3] = [
+        ("evacuation", &texts.evacuation),
+        ("it-outage", &texts.it_outage),
+        ("power-failure", &texts.power_failure),
     ];
 
-    all.map(|(id, [name, tasks @ ..])| {
+    all.map(|(id, words)| {
+        let mut words = words.iter().copied().map(str::to_owned);
         let template = IncidentTemplate {
-            name: name.to_owned(),
+            name: words.next().unwrap_or_default(),
             severity: Severity::Urgent,
             language,
             roles: vec![RoleTemplate { name: texts.lead.to_owned(), rota: None }],
-            checklist: tasks.map(|text| TaskTemplate { text: text.to_owned(), role: 0 }).into(),
+            checklist: words.map(|text| TaskTemplate { text, role: 0 }).collect(),
             update_seconds: HOUR_SECONDS / 2,
         };
         (format!("{id}-{}", language.code()), template)
@@ -137,6 +138,13 @@ pub(crate) fn incidents(language: Language) -> [(String, IncidentTemplate); 3] {
 mod tests {
     use super::*;
     use crate::plan::{check, check_id};
+
+    #[test]
+    fn the_checklist_of_an_it_outage_names_the_way_to_let_people_in() {
+        let (_, outage) = incidents(Language::En).into_iter().find(|(id, _)| id == "it-outage-en").unwrap();
+        assert_eq!(outage.name, "IT outage");
+        assert!(outage.checklist.iter().any(|task| task.text.ends_with("Invitations > Let people in")));
+    }
 
     #[test]
     fn all_are_valid_and_have_one_blank() {
