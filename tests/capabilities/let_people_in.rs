@@ -1,5 +1,8 @@
 //! On the day of an outage, one text message lets somebody in who has never signed in.
 
+mod failures;
+mod guards;
+
 use std::time::Duration;
 
 use alphorn_tests::alerts::{ALERTS, Providers, command, number, until};
@@ -10,6 +13,8 @@ use crate::admin_api::{ADMIN, administrator};
 use crate::administer_server::patch;
 
 const DAY: Duration = Duration::from_secs(86_400);
+/// Longer than a link works.
+const EXPIRY: Duration = Duration::from_secs(601);
 
 struct Ward {
     server: Server,
@@ -21,8 +26,12 @@ struct Ward {
 impl Ward {
     /// Imports people with private numbers, and lets eight days pass.
     async fn start(people: &[(&str, Option<usize>)]) -> Self {
+        Self::start_with(people, |providers| providers.config.clone()).await
+    }
+
+    async fn start_with(people: &[(&str, Option<usize>)], config: impl FnOnce(&Providers) -> String) -> Self {
         let providers = Providers::start().await;
-        let server = Server::builder().moving_clock().config(&providers.config).start().await;
+        let server = Server::builder().moving_clock().config(&config(&providers)).start().await;
         let root = administrator(&server).await;
         let mut ward = Self { server, providers, root, group: String::new() };
         ward.import(people).await;
@@ -72,8 +81,35 @@ impl Ward {
         self.enter(code, name).await.expect_status(403)["io.alphorn.reason"].clone()
     }
 
+    fn user_id(&self, name: &str) -> String {
+        format!("@{name}:{}", self.root.user_id.split_once(':').unwrap().1)
+    }
+
+    /// Returns the id of a new group.
+    async fn add_group(&self, name: &str, member: &str) -> String {
+        let created = self.root.post(&format!("{ADMIN}/groups"), json!({ "name": name })).await.expect_ok();
+        let group = created["group"]["group_id"].as_str().unwrap();
+        self.change_member(group, "add", member).await;
+        group.to_owned()
+    }
+
+    async fn change_member(&self, group: &str, change: &str, name: &str) {
+        let body = json!({ change: [self.user_id(name)] });
+        self.root.post(&format!("{ADMIN}/groups/{group}/members"), body).await.expect_ok();
+    }
+
+    /// Returns how many wait for a link, have been sent one, and need another way.
+    async fn counts(&self) -> Value {
+        let overview = self.overview().await;
+        json!([overview["waiting"], overview["sent"], overview["others"]])
+    }
+
+    async fn qr_code(&self, name: &str) -> String {
+        code_in(self.show_code(name).await.expect_ok()["link"].as_str().unwrap())
+    }
+
     async fn show_code(&self, name: &str) -> Response {
-        let user = format!("@{name}:{}", self.root.user_id.split_once(':').unwrap().1);
+        let user = self.user_id(name);
         self.root.post(&format!("{ALERTS}/entry/people/{}/link", segment(&user)), json!({})).await
     }
 }
@@ -140,8 +176,7 @@ async fn a_role_a_doubtful_number_and_a_lock_keep_people_out_and_an_officer_help
     assert_eq!(ward.providers.sms.messages("/#/enter/").len(), 2);
     ward.show_code("boss").await.expect_status(409);
     ward.show_code("leaver").await.expect_status(409);
-    let link = ward.show_code("nophone").await.expect_ok();
-    ward.enter(&code_in(link["link"].as_str().unwrap()), "nophone").await.expect_ok();
+    ward.enter(&ward.qr_code("nophone").await, "nophone").await.expect_ok();
 
     // What changes after the sending counts, too.
     ward.import(&[("twin", Some(6))]).await;
@@ -167,7 +202,7 @@ async fn an_expired_link_brings_a_new_one_and_five_wrong_names_end_it() {
     assert_eq!(ward.overview().await["outside"][0]["is_blocked"], true);
 
     ward.wait_for_code(3, 1).await;
-    ward.server.advance(Duration::from_secs(601)).await;
+    ward.server.advance(EXPIRY).await;
     assert_eq!(ward.refusal(&for_anna, "anna").await, "sent_again");
     ward.server.settle().await;
     let again = ward.codes_sent_to(1).get(1).cloned().expect("the new link is sent at once");
@@ -177,6 +212,28 @@ async fn an_expired_link_brings_a_new_one_and_five_wrong_names_end_it() {
     ward.server.advance(DAY).await;
     assert_eq!(ward.refusal(&ward.wait_for_code(3, 1).await, "cleo").await, "invalid_link");
     assert_eq!(ward.providers.sms.messages("/#/enter/").len(), 4);
+}
+
+#[tokio::test]
+async fn a_group_is_added_while_the_links_of_the_first_keep_working() {
+    let ward = Ward::start(&[("anna", Some(1)), ("ben", Some(2))]).await;
+    ward.change_member(&ward.group, "remove", "ben").await;
+    let kitchen = ward.add_group("Kitchen", "ben").await;
+    let add = async |group: &str| {
+        ward.root.post(&format!("{ALERTS}/entry/groups"), json!({ "groups": [group] })).await
+    };
+    add(&kitchen).await.expect_status(409);
+
+    ward.open().await;
+    let for_anna = ward.wait_for_code(1, 1).await;
+    add("nothing").await.expect_status(404);
+    add(&kitchen).await.expect_ok();
+    add(&kitchen).await.expect_ok();
+    assert_eq!(ward.overview().await["opening"]["groups"], json!([ward.group, kitchen]));
+
+    ward.enter(&ward.wait_for_code(2, 1).await, "ben").await.expect_ok();
+    ward.enter(&for_anna, "anna").await.expect_ok();
+    assert_eq!(ward.providers.sms.messages("/#/enter/").len(), 2);
 }
 
 #[tokio::test]

@@ -35,6 +35,7 @@ url = "http://127.0.0.1:13013"
 user = "alphorn"
 password = "PASSWORD"
 sender = "5000"
+max_per_minute = 1200
 callback_token = "{programs.TOKEN}"
 """
 

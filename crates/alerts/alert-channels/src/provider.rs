@@ -50,6 +50,16 @@ pub struct Pace {
     pub per_minute_max: Option<u32>,
     /// If it accepts everything into a queue of its own: how long each part of a text message takes there.
     pub part_time: Duration,
+    /// Whether it may feed a modem of unknown speed. Urgent messages pass its queue, but others can expire there.
+    pub may_be_modem: bool,
+}
+
+impl Pace {
+    /// Most messages within a minute that are not urgent. A quarter of the limit is reserved.
+    #[must_use]
+    pub fn spare_per_minute_max(self) -> Option<u32> {
+        self.per_minute_max.map(|most| most - most / 4)
+    }
 }
 
 /// A mail server or SMS gateway.

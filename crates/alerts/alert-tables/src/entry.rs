@@ -28,6 +28,13 @@ pub impl Reader<'_> {
         self.one("SELECT user FROM entry_codes WHERE hash = ?1", [hash], |row| row.get(0))
     }
 
+    /// Returns whose code has a hash with this beginning.
+    fn entry_code_owner_by_start(&self, start: &str) -> Result<Option<String>> {
+        // The tilde is sorted after all characters of a hash.
+        let sql = "SELECT user FROM entry_codes WHERE hash BETWEEN ?1 AND ?2 LIMIT 1";
+        self.one(sql, [start, &format!("{start}~")], |row| row.get(0))
+    }
+
     /// Returns when one of a person's numbers was last written.
     fn number_changed_at(&self, user: &str) -> Result<Option<TimestampMs>> {
         self.one("SELECT changed_at FROM alert_numbers WHERE user = ?1", [user], |row| row.get(0))

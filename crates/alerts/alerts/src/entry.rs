@@ -32,6 +32,8 @@ const VALIDITY_MS: TimestampMs = 600_000;
 const CODE_CHARS: usize = 20;
 /// After this many wrong names, only a duty officer can let the person in.
 pub(crate) const WRONG_NAMES_MAX: u8 = 5;
+/// How often somebody gets another text message in one opening.
+const RENEWALS_MAX: u8 = 3;
 
 /// A time in which newcomers can enter.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
@@ -97,6 +99,16 @@ pub(crate) fn is_due(code: Option<&EntryCode>, now: TimestampMs) -> bool {
         let has_lapsed = code.state == EntryState::Shown && code.expires_at <= now && code.wrong_names == 0;
         code.state == EntryState::Due || has_lapsed
     })
+}
+
+/// Returns true if a code has expired, and no text message will follow.
+pub(crate) fn is_used_up(code: &EntryCode, now: TimestampMs) -> bool {
+    let is_last = match code.state {
+        EntryState::Sent => code.renewals >= RENEWALS_MAX,
+        EntryState::Shown => code.wrong_names > 0,
+        EntryState::Due | EntryState::Refused | EntryState::Used => false,
+    };
+    is_last && code.expires_at <= now
 }
 
 pub(crate) const fn changed(code: EntryCode) -> Fact {

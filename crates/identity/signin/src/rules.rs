@@ -144,11 +144,12 @@ async fn check_password_login(
     address: IpAddr,
 ) -> Result<(), Refusal> {
     let person = service.person(user.as_str()).await?;
+    // It comes first, because the entry of newcomers needs this verdict also for people without a password.
+    service.check_network(&person.requirements, address)?;
     if !service.accepts_password_of(&person, None).await {
         let refusal = Refusal::forbidden("this account cannot sign in with a password");
         return Err(refusal.with(REASON, "password_not_allowed"));
     }
-    service.check_network(&person.requirements, address)?;
     let requirements = &person.requirements;
     if person.has_second_factor() || requirements.second_factor || requirements.idle_ms_max.is_some() {
         let ticket = PasswordTicket::issue(service, user, person.stamp, address);

@@ -59,6 +59,7 @@ export class AlertsApi {
     recording = (id: string) => this.#call("GET", `/${segment(id)}/recording`);
     entry = (query: URLSearchParams) => this.#call("GET", `/entry?${query}`);
     openEntry = (opening: Schemas["NewOpening"]) => this.#call("PUT", "/entry", opening);
+    addEntryGroups = (groups: string[]) => this.#call("POST", "/entry/groups", { groups });
     closeEntry = () => this.#call("DELETE", "/entry");
     createEntryLink = (user: string) => this.#call("POST", `/entry/people/${segment(user)}/link`);
     contact = () => this.#call("GET", "/contact");

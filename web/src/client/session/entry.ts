@@ -12,7 +12,8 @@ export async function enter(code: string, name: string, deviceName: string): Pro
     const { status, answer } = await requestJson("/_alphorn/v1/alerts/entry/session", body);
     if (status === 200) return markAsEntry(await saveSession(answer, { shared: false, credentials: {} }));
 
-    const refusal = REFUSALS.find((known) => known === answer["io.alphorn.reason"]);
+    const reason = answer["io.alphorn.reason"];
+    const refusal = REFUSALS.find((known) => known === reason);
     if (refusal) return refusal;
-    throw failureOf(answer.errcode, answer.retry_after_ms);
+    throw failureOf(answer.errcode, answer.retry_after_ms, reason);
 }

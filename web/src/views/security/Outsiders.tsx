@@ -30,11 +30,12 @@ const LABELS = {
     sent: "security.entrySent",
     refused: "security.entryRefused",
     shown: "security.entryShown",
-    used: "security.entryReturning",
+    used: "security.entryUsed",
 } as const;
 
-function labelOf({ obstacle, state, is_blocked }: Outsider): TranslationKey {
+function labelOf({ obstacle, state, is_blocked, is_used_up, can_scan }: Outsider): TranslationKey {
     if (is_blocked) return "security.entryBlocked";
+    if (is_used_up && can_scan) return "security.entryUsedUp";
     return LABELS[state === "shown" ? state : (obstacle ?? state ?? "due")];
 }
 
@@ -57,6 +58,11 @@ export function Outsiders({ groups }: { groups?: readonly string[] }) {
                 {minutes > 0 && t("security.entryMinutes", { count: minutes })}
             </p>
             <ErrorLine error={data.error} />
+            {found.has_failures && (
+                <p className="notice urgent" role="alert">
+                    {t("security.entryFailures")}
+                </p>
+            )}
             {sent + waiting + others > 0 && (
                 <Field
                     label={t("security.entrySearch")}

@@ -2,7 +2,7 @@
 
 use alphorn_engine::{NewSession, ReadError};
 use alphorn_http::{ApiBuilder, App, Callers, PeerAddr, Result, openapi::Empty};
-use alphorn_model::entry::EntryState;
+use alphorn_model::entry::{EntryCode, EntryState};
 use alphorn_model::fact::{AdministrationFact, AuditAction};
 use alphorn_model::feature_level::SIXTH;
 use alphorn_model::form::{check_line, check_range};
@@ -17,9 +17,11 @@ use serde_json::{Map, json};
 
 use super::request::{Request, Session};
 use crate::commands::{audit, conflict};
-use crate::entry::admission::{Verdict, admit};
+use crate::entry::admission::{Admission, REASON, Verdict, WRONG_NETWORK, admit};
 use crate::entry::newcomers::{EntryObstacle, Judge, Prospect, bar};
-use crate::entry::{Opening, SETTING, WRONG_NAMES_MAX, changed, members, new_link, sender};
+use crate::entry::{
+    Opening, SETTING, WRONG_NAMES_MAX, changed, is_due, is_used_up, members, new_link, sender,
+};
 use crate::{people::Person, service::Alerts};
 
 const ADMINISTRATORS: Callers = Callers::Roles(&[Role::Administrator]);
@@ -38,14 +40,16 @@ pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
         "entry.open",
         "Sends the newcomers of some groups a link that signs them in. Earlier links stop working.",
     );
+    let about_add = ("entry.addGroups", "Opens entry for more groups. Links that were sent keep working.");
     let about_code =
         ("entry.createLink", "Creates the link for a newcomer who is present, to be shown as a QR code.");
     let about_enter = (
         "entry.enter",
-        "Signs a newcomer in. In a refusal, `io.alphorn.reason` is `wrong_name`, `sent_again` or `invalid_link`.",
+        "Signs a newcomer in. In a refusal, `io.alphorn.reason` is `wrong_name`, `network`, `sent_again` or `invalid_link`.",
     );
     api.on_request(Method::GET, "/entry", OFFICERS, about_get, get)
         .on_request(Method::PUT, "/entry", ADMINISTRATORS, about_open, open)
+        .on_request(Method::POST, "/entry/groups", ADMINISTRATORS, about_add, add_groups)
         .on_request(
             Method::DELETE,
             "/entry",
@@ -77,6 +81,8 @@ struct Outsider {
     state: Option<EntryState>,
     /// Whether her link has stopped working after too many wrong names.
     is_blocked: bool,
+    /// Whether her link or QR code has expired, and no text message will follow.
+    is_used_up: bool,
     /// Whether a duty officer can show her a QR code.
     can_scan: bool,
 }
@@ -92,6 +98,8 @@ struct EntryOverview {
     waiting: u32,
     /// How long that takes at the known pace of the gateway.
     waiting_seconds: u64,
+    /// Whether no gateway took some of these messages within the last ten minutes.
+    has_failures: bool,
     /// How many have been sent a link, and have not used it.
     sent: u32,
     /// How many need another way in.
@@ -110,7 +118,7 @@ fn overview(reader: &Reader<'_>, alerts: &Alerts, query: &EntryQuery) -> Result<
     let judge = Judge::new(reader, alerts)?;
     let search = fold(query.search.trim());
     let mut found = EntryOverview::default();
-    let mut outside = Vec::new();
+    let (mut outside, mut open_attempts) = (Vec::new(), 0);
     for user in members(reader, &groups, now)? {
         let (obstacle, can_scan) = match judge.prospect(&user)? {
             Prospect::Inside => {
@@ -123,18 +131,26 @@ fn overview(reader: &Reader<'_>, alerts: &Alerts, query: &EntryQuery) -> Result<
         };
         let code = opening.as_ref().map(|opening| opening.code_of(reader, &user)).transpose()?.flatten();
         let is_blocked = code.as_ref().is_some_and(|code| code.wrong_names >= WRONG_NAMES_MAX);
-        let state = code.map(|code| code.state);
+        let is_used_up = code.as_ref().is_some_and(|code| is_used_up(code, now));
+        let state = code.as_ref().map(|code| code.state);
 
-        let needs_help = obstacle.is_some() || is_blocked || state == Some(EntryState::Refused);
-        *match state {
-            _ if needs_help => &mut found.others,
-            None | Some(EntryState::Due) => &mut found.waiting,
-            Some(_) => &mut found.sent,
-        } += 1;
+        let has_failed =
+            is_blocked || is_used_up || matches!(state, Some(EntryState::Refused | EntryState::Used));
+        let needs_help = obstacle.is_some() || has_failed;
+        if needs_help {
+            found.others += 1;
+        } else if is_due(code.as_ref(), now) {
+            found.waiting += 1;
+            let is_recent = |code: &EntryCode| now < code.expires_at;
+            open_attempts += code.filter(is_recent).map_or(0, |code| u32::from(code.failures));
+        } else {
+            found.sent += 1;
+        }
 
         let person = Person::find(reader, &user)?;
         if fold(&format!("{} {user}", person.name)).contains(&search) {
-            outside.push((!needs_help, Outsider { person, obstacle, state, is_blocked, can_scan }));
+            outside
+                .push((!needs_help, Outsider { person, obstacle, state, is_blocked, is_used_up, can_scan }));
         }
     }
 
@@ -143,6 +159,8 @@ fn overview(reader: &Reader<'_>, alerts: &Alerts, query: &EntryQuery) -> Result<
     Ok(EntryOverview {
         opening,
         waiting_seconds: sender::expected_time(alerts, found.waiting).as_secs(),
+        // One attempt can be under way.
+        has_failures: open_attempts > 1,
         outside,
         ..found
     })
@@ -167,20 +185,38 @@ struct NewOpening {
     wifi: String,
 }
 
-async fn store(session: &Session, opening: Option<Opening>, action: AuditAction) -> Result<Empty> {
+/// More groups for the opening.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct EntryGroups {
+    /// Their ids.
+    groups: Vec<String>,
+}
+
+fn current(reader: &Reader<'_>, alerts: &Alerts) -> Result<Opening, ReadError> {
+    let opening = Opening::current(reader, alerts.engine.now_ms())?;
+    Ok(opening.ok_or_else(|| conflict("entry is closed: an administrator can open it"))?)
+}
+
+/// Stores the opening that `next` returns, if the groups `added` exist.
+async fn store(
+    session: &Session,
+    (added, action): (Vec<String>, AuditAction),
+    next: impl Fn(&Reader<'_>) -> Result<Option<Opening>, ReadError> + Send + Sync + 'static,
+) -> Result<Empty> {
     let engine = session.alerts.engine.without_fallback();
     let decision = engine.decide(Aggregate::Server, move |reader| {
         if reader.feature_level()? < SIXTH {
             let message = "this needs a finalised upgrade: see `alphorn upgrade status`";
             return Err(Refusal::new(ErrorCode::UpgradeNotFinalised, message).into());
         }
-        for id in opening.iter().flat_map(|opening| &opening.groups) {
+        for id in &added {
             reader
                 .group(id)?
                 .ok_or_else(|| Refusal::not_found(format!("there is no group with the id {id:.100}")))?;
         }
 
-        let changes = Map::from_iter([(SETTING.to_owned(), json!(opening))]);
+        let changes = Map::from_iter([(SETTING.to_owned(), json!(next(reader)?))]);
         Ok((
             vec![
                 Fact::Administration(AdministrationFact::SettingsChanged { changes }),
@@ -206,17 +242,30 @@ async fn open(Request { session, body, .. }: Request<(), Empty, NewOpening>) -> 
         AuditAction::new(session.actor(), "entry.open").with("groups", groups.clone()).with("hours", hours);
     let opened_at = session.alerts.engine.now_ms();
     let until = opened_at + TimestampMs::from(hours) * HOUR_MS;
-    store(
-        &session,
-        Some(Opening { groups, wifi: wifi.trim().to_owned(), by: session.user(), opened_at, until }),
-        action,
-    )
+    let (wifi, by) = (wifi.trim().to_owned(), session.user());
+    let opening = Opening { groups: groups.clone(), wifi, by, opened_at, until };
+    store(&session, (groups, action), move |_| Ok(Some(opening.clone()))).await
+}
+
+async fn add_groups(Request { session, body, .. }: Request<(), Empty, EntryGroups>) -> Result<Empty> {
+    session.limit("alert")?;
+    let (groups, alerts) = (body.groups, session.alerts.clone());
+    check_range("the number of groups", groups.len(), 1..=GROUPS_MAX)?;
+
+    let action = AuditAction::new(session.actor(), "entry.open").with("groups", groups.clone());
+    store(&session, (groups.clone(), action), move |reader| {
+        let mut opening = current(reader, &alerts)?;
+        opening.groups.retain(|id| !groups.contains(id));
+        opening.groups.extend_from_slice(&groups);
+        check_range("the number of groups", opening.groups.len(), 1..=GROUPS_MAX)?;
+        Ok(Some(opening))
+    })
     .await
 }
 
 async fn close(Request { session, .. }: Request) -> Result<Empty> {
     session.limit("alert setup")?;
-    store(&session, None, AuditAction::new(session.actor(), "entry.close")).await
+    store(&session, (Vec::new(), AuditAction::new(session.actor(), "entry.close")), |_| Ok(None)).await
 }
 
 /// The link for a newcomer. It is not shown again.
@@ -232,8 +281,7 @@ async fn create_link(Request { session, path: user, .. }: Request<String>) -> Re
     let action = AuditAction::new(session.actor(), "entry.show_code").on_target(&user);
     let engine = alerts.engine.without_fallback();
     let decision = engine.decide(Aggregate::User(user.clone()), move |reader| {
-        let opening = Opening::current(reader, alerts.engine.now_ms())?;
-        let opening = opening.ok_or_else(|| conflict("entry is closed: an administrator can open it"))?;
+        let opening = current(reader, &alerts)?;
         if !opening.includes(reader, &user)? || bar(reader, &alerts, &user)?.is_some() {
             return Err(conflict(
                 "this person is no newcomer in the open groups: issue a one-time code instead",
@@ -281,18 +329,29 @@ async fn enter(
         check_line("the code, the name and the name of the device", text.trim(), 1..=TEXT_CHARS_MAX)?;
     }
 
-    let refuse = |reason: &str, message: &str| {
-        Err(Refusal::forbidden(message).with("io.alphorn.reason", reason).into())
-    };
-    let user = match admit(&alerts, code.trim(), name).await? {
-        Verdict::Admitted(user) => user,
+    let refuse = |reason: &str, message: &str| Err(Refusal::forbidden(message).with(REASON, reason).into());
+    let invalid = || refuse("invalid_link", "the link does not work: ask a duty officer");
+    let (user, admission) = match admit(&alerts, code.trim(), name, peer.ip()).await? {
+        Verdict::Recognised(user, admission) => (user, admission),
         Verdict::WrongName => return refuse("wrong_name", "the link is for somebody with another name"),
-        Verdict::SentAgain => {
+        Verdict::Invalid => return invalid(),
+    };
+
+    // She has not guessed, so her colleagues in the same network must not be limited for it.
+    attempt.record_success(user.as_str());
+    match admission {
+        Admission::Granted => {}
+        Admission::WrongNetwork => {
+            return refuse(
+                WRONG_NETWORK,
+                "this account cannot be used from this network: open the link in another",
+            );
+        }
+        Admission::SentAgain => {
             return refuse("sent_again", "the link has expired, and a new one is on its way");
         }
-        Verdict::Invalid => return refuse("invalid_link", "the link does not work: ask a duty officer"),
-    };
-    attempt.record_success(user.as_str());
+        Admission::Expired => return invalid(),
+    }
 
     let new = NewSession { device: None, display_name, refreshable: false };
     let session = app.engine().account(&user).create_session(new).await?;

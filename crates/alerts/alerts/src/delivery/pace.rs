@@ -43,7 +43,7 @@ impl Pacer {
 
     /// Returns how many of them need not be urgent. A quarter of its limit is reserved, and its own queue stays short.
     pub(super) fn spare_room(&mut self, pace: Pace, now: Instant) -> usize {
-        let per_minute_max = pace.per_minute_max.map(|most| most - most / 4);
+        let per_minute_max = pace.spare_per_minute_max();
         let free = BACKLOG_MAX.saturating_sub(self.busy_until.unwrap_or(now).duration_since(now));
         // Few messages have more parts than this.
         let fitting = free.as_millis().checked_div(4 * pace.part_time.as_millis());

@@ -3,7 +3,6 @@
 use alphorn_alert_tables::prelude::*;
 use alphorn_engine::ReadError;
 use alphorn_model::alert::Channel;
-use alphorn_model::entry::EntryState;
 use alphorn_model::{DAY_MS, TimestampMs};
 use alphorn_store::Reader;
 use schemars::JsonSchema;
@@ -70,9 +69,9 @@ pub(crate) fn bar(reader: &Reader<'_>, alerts: &Alerts, user: &str) -> Result<Op
         return Ok(Some(Prospect::Barred(EntryObstacle::Protected)));
     }
 
+    // A spent code bars nobody: the node may have stopped before it created the session.
     let has_keys = reader.cross_signing_key(user, "master")?.is_some();
-    let has_entered = reader.entry_code(user)?.is_some_and(|code| code.state == EntryState::Used);
-    Ok((has_keys || has_entered).then_some(Prospect::Barred(EntryObstacle::Returning)))
+    Ok(has_keys.then_some(Prospect::Barred(EntryObstacle::Returning)))
 }
 
 /// Returns true if the number to which a code was sent is still to be trusted. Unlike a [`Judge`], it does not read all numbers.

@@ -5,16 +5,16 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use alphorn_alert_channels::provider::{Envelope, Provider, ProviderError, with_timeout};
-use alphorn_alert_channels::sms::format::count_parts;
+use alphorn_alert_channels::sms::{format::count_parts, presets::SmsPreset};
 use alphorn_alert_tables::prelude::*;
 use alphorn_engine::ReadError;
 use alphorn_mail::saved::Form as _;
 use alphorn_model::alert::Channel;
 use alphorn_model::entry::{EntryCode, EntryState};
 use alphorn_model::fact::{AdministrationFact, AlertSetupFact};
-use alphorn_model::{Aggregate, Fact, Refusal, secret};
+use alphorn_model::{Aggregate, Fact, Refusal};
 use alphorn_store::Reader;
-use alphorn_worker::{Backoff, NextRound, Outcome, Worker, clock};
+use alphorn_worker::{Backoff, NextRound, Outcome, Worker, clock, next_change};
 
 use super::newcomers::{Judge, Prospect};
 use super::{Opening, SETTING, changed, is_due, members, new_link};
@@ -29,9 +29,11 @@ const LOOK_INTERVAL: Duration = Duration::from_secs(60);
 /// A round ends after this time, so that those who wait for another link are not behind everybody else.
 const ROUND_TIME: Duration = Duration::from_secs(15);
 const MINUTE: Duration = Duration::from_secs(60);
-/// A gateway can deliver a message although it reports a failure.
-const FAILURES_MAX: u8 = 5;
-const ID_CHARS: usize = 24;
+/// These attempts take at least a quarter of an hour. They end, because a gateway can deliver a message although it reports a failure.
+const FAILURES_MAX: u8 = 20;
+/// The id of a message continues with the beginning of its code's hash. That is in hexadecimal, because gateways limit the characters.
+const ID_START: &str = "entry";
+const ID_HASH_CHARS: usize = 12;
 /// The setting with the name that begins a message, so that it does not look like phishing.
 const ORGANISATION: &str = "organisation_name";
 const NAME_CHARS_MAX: usize = 40;
@@ -64,13 +66,15 @@ pub(crate) async fn run(alerts: &Alerts) {
     Worker::new("text messages for newcomers")
         .error_backoff(RETRY)
         .on_change(&changes)
+        .retry_on(|| next_change(&changes))
         .run(|| round(alerts, &last_working))
         .await;
 }
 
 fn pause_after(provider: &dyn Provider, parts: u32) -> Duration {
     let pace = provider.pace();
-    (pace.part_time * parts).max(pace.per_minute_max.map_or(Duration::ZERO, |most| MINUTE / most.max(1)))
+    let part_time = if pace.may_be_modem { SmsPreset::SmsEagle.part_time("") } else { pace.part_time };
+    (part_time * parts).max(pace.spare_per_minute_max().map_or(Duration::ZERO, |most| MINUTE / most.max(1)))
 }
 
 /// Returns how long the first gateway needs for a number of messages, as far as its limits are known.
@@ -146,6 +150,31 @@ async fn replace(
     decision.await
 }
 
+fn message_id(code: &EntryCode) -> String {
+    let hash_start = code.hash.as_ref().and_then(|hash| hash.get(..ID_HASH_CHARS));
+    format!("{ID_START}{}", hex::encode(hash_start.unwrap_or_default()))
+}
+
+/// Notes that a message has not arrived, if it has somebody's latest link. The link keeps working, in case the gateway errs.
+pub(crate) async fn note_loss(alerts: &Alerts, id: &str) -> Result<(), Refusal> {
+    let digits = id.strip_prefix(ID_START).and_then(|rest| rest.get(..2 * ID_HASH_CHARS));
+    let hash_start = digits.and_then(|digits| String::from_utf8(hex::decode(digits).ok()?).ok());
+    let Some(hash_start) = hash_start else { return Ok(()) };
+
+    let wanted = hash_start.clone();
+    let owner = alerts.engine.read(move |reader| Ok(reader.entry_code_owner_by_start(&wanted)?)).await?;
+    let Some(user) = owner else { return Ok(()) };
+
+    // The receipt can come before the sender has noted that the gateway has the message.
+    let decision = alerts.engine.decide(Aggregate::User(user.clone()), move |reader| {
+        let is_lost = |code: &EntryCode| code.hash.as_ref().is_some_and(|hash| hash.starts_with(&hash_start));
+        let lost =
+            reader.entry_code(&user)?.filter(|code| is_lost(code) && code.state != EntryState::Refused);
+        Ok((Vec::from_iter(lost.map(|code| changed(EntryCode { state: EntryState::Refused, ..code }))), ()))
+    });
+    decision.await
+}
+
 async fn send(
     alerts: &Alerts,
     (opening, last_working): (&Opening, &AtomicUsize),
@@ -171,7 +200,7 @@ async fn send(
     let sender = organisation.and_then(|name| Some(name.as_str()?.chars().take(NAME_CHARS_MAX).collect()));
     let lines = sender.into_iter().chain(wifi).chain([texts.labelled(own.enter, &link)]);
     let envelope = Envelope {
-        id: format!("entry{}", secret::alphanumeric(alerts.engine.entropy(), ID_CHARS)),
+        id: message_id(&code),
         to: number,
         text: Vec::from_iter(lines).join("\n"),
         lifetime: Some(Duration::from_millis(code.expires_at.saturating_sub(alerts.engine.now_ms()))),

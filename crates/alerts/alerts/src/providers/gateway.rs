@@ -6,7 +6,7 @@ use alphorn_alert_channels::{
     provider::Pace,
     sms::{
         SmsGateway,
-        presets::{SmsAccount, SmsRequest},
+        presets::{SmsAccount, SmsPreset, SmsRequest},
         report::{ReceiptFields, SmsCallback},
     },
 };
@@ -27,6 +27,7 @@ pub(crate) fn client(
     headers.extend(gateway.headers.iter().filter_map(parse_header));
     let unpaced = gateway.preset.filter(|_| gateway.max_per_minute.is_none());
     let part_time = unpaced.map_or(Duration::ZERO, |preset| preset.part_time(&gateway.sender));
+    let may_be_modem = unpaced == Some(SmsPreset::Kannel);
     Ok(SmsGateway {
         name: gateway.name.clone(),
         url,
@@ -34,7 +35,7 @@ pub(crate) fn client(
         format,
         body,
         preset: gateway.preset,
-        pace: Pace { parallel_max: None, per_minute_max: gateway.max_per_minute, part_time },
+        pace: Pace { parallel_max: None, per_minute_max: gateway.max_per_minute, part_time, may_be_modem },
         success_text: gateway.success_text.clone(),
         // Only operators and administrators choose these addresses, and gateways are often in the local network.
         egress: Arc::new(Egress::new(Destinations::All, TIMEOUT, authorities)?),

@@ -9,6 +9,7 @@ use alphorn_model::alert::{Channel, DeliveryOutcome, Notice, Stage};
 use alphorn_model::fact::{AlertProgressFact, DeliveryKey};
 use alphorn_model::{Position, Refusal, feature_level};
 
+use crate::entry::sender::note_loss;
 use crate::link::{ID_CHARS, short_hash};
 use crate::queries::Queries as _;
 use crate::service::Alerts;
@@ -18,6 +19,10 @@ pub(crate) const NOTICE_MARKS: [(Notice, &str); 3] =
     [(Notice::Update, "u"), (Notice::Closure, "z"), (Notice::Alert, "")];
 
 pub(crate) async fn record(alerts: &Alerts, provider: String, receipt: SmsReceipt) -> Result<(), Refusal> {
+    if !receipt.is_delivered {
+        note_loss(alerts, &receipt.id).await?;
+    }
+
     let (now, settings) = (alerts.engine.now_ms(), Arc::clone(&alerts.settings));
     let read = alerts.engine.read(move |reader| {
         let (id, level) = (&receipt.id, reader.feature_level()?);

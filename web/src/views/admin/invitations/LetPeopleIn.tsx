@@ -49,22 +49,24 @@ export function LetPeopleIn() {
                 <ErrorLine error={error} />
                 {action.error && <ErrorText text={action.error} />}
                 <div className="row">
-                    {opening ? (
+                    <Button onClick={() => setAsking(true)}>
+                        {t(opening ? "security.entryAdd" : "security.entryTitle")}
+                    </Button>
+                    {opening && (
                         <Button disabled={action.busy} onClick={() => action.run((api) => api.closeEntry())}>
                             {t("security.entryEnd")}
                         </Button>
-                    ) : (
-                        <Button onClick={() => setAsking(true)}>{t("security.entryTitle")}</Button>
                     )}
                 </div>
                 {opening && <Outsiders />}
             </div>
-            {isAsking && <OpeningDialog onClose={() => setAsking(false)} />}
+            {isAsking && <OpeningDialog open={opening?.groups} onClose={() => setAsking(false)} />}
         </section>
     );
 }
 
-function OpeningDialog({ onClose }: { onClose: () => void }) {
+/** With `open`, the groups for which entry is open, it adds to them. */
+function OpeningDialog({ open, onClose }: { open: readonly string[] | undefined; onClose: () => void }) {
     const t = useTranslation();
     const form = useId();
     const action = useAlertAction();
@@ -77,7 +79,7 @@ function OpeningDialog({ onClose }: { onClose: () => void }) {
         event.preventDefault();
         const fields = new FormData(event.currentTarget);
         const opening = { groups, hours: Number(fields.get("hours")), wifi: String(fields.get("wifi")) };
-        action.run((api) => api.openEntry(opening).then(onClose));
+        action.run((api) => (open ? api.addEntryGroups(groups) : api.openEntry(opening)).then(onClose));
     };
 
     const buttons = (
@@ -100,28 +102,33 @@ function OpeningDialog({ onClose }: { onClose: () => void }) {
                         <label key={group_id} className="row check">
                             <input
                                 type="checkbox"
-                                checked={groups.includes(group_id)}
+                                checked={groups.includes(group_id) || Boolean(open?.includes(group_id))}
+                                disabled={open?.includes(group_id)}
                                 onChange={() => toggle(group_id)}
                             />
                             <Name of={name} />
                         </label>
                     ))}
                 </fieldset>
-                <Field
-                    label={t("security.entryHours")}
-                    name="hours"
-                    type="number"
-                    min={1}
-                    max={HOURS_MAX}
-                    defaultValue={HOURS}
-                    required
-                />
-                <Field
-                    label={t("security.entryWifi")}
-                    hint={t("security.entryWifiHint")}
-                    name="wifi"
-                    maxLength={WIFI_CHARS_MAX}
-                />
+                {!open && (
+                    <>
+                        <Field
+                            label={t("security.entryHours")}
+                            name="hours"
+                            type="number"
+                            min={1}
+                            max={HOURS_MAX}
+                            defaultValue={HOURS}
+                            required
+                        />
+                        <Field
+                            label={t("security.entryWifi")}
+                            hint={t("security.entryWifiHint")}
+                            name="wifi"
+                            maxLength={WIFI_CHARS_MAX}
+                        />
+                    </>
+                )}
                 {action.error && <ErrorText text={action.error} />}
             </form>
             {groups.length > 0 && <Outsiders groups={groups} />}
