@@ -114,7 +114,7 @@ export const tests = {
 
         await a.click('.rail a:has-text("Admin")');
         await section(a, "People");
-        await a.fill(".adm-search input", "chi");
+        await a.fill(".adm-main .adm-search input", "chi");
         await until("one is found", async () => (await a.locator(".tbl tbody tr").count()) === 1);
         await a.focus(".tbl-open");
         await a.keyboard.press("Enter");
