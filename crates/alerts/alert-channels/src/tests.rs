@@ -33,3 +33,12 @@ fn parts_are_counted_as_networks_split_them() {
         assert_eq!(crate::sms::format::count_parts(&character.repeat(length)), parts, "{length} {character}");
     }
 }
+
+#[test]
+fn french_punctuation_does_not_double_the_parts() {
+    let envelope = Envelope { text: "d’urgence\u{a0}: ".repeat(10), ..Envelope::default() };
+
+    let sent = BodyFormat::Json.render("{parts} {text}", &envelope);
+
+    assert_eq!(sent, format!("1 {}", "d'urgence : ".repeat(10)));
+}

@@ -13,8 +13,17 @@ const GSM_CHARACTERS: &str = "£¥èéùìòÇØøÅåΔΦΓΛΩΠΨΣΘΞÆæß
 /// How long gateways try to deliver. An alert can be ended at any time, and must not arrive hours later.
 const VALID_SECONDS: (u64, u64) = (300, 3_600);
 
+/// Phones and French texts use these apostrophes and spaces, which the GSM alphabet lacks.
+const fn plain(character: char) -> char {
+    match character {
+        '’' | '‘' => '\'',
+        '\u{a0}' | '\u{202f}' => ' ',
+        other => other,
+    }
+}
+
 pub(crate) fn is_gsm(text: &str) -> bool {
-    text.chars().all(|c| (matches!(c, ' '..='~') && c != '`') || GSM_CHARACTERS.contains(c))
+    text.chars().map(plain).all(|c| (matches!(c, ' '..='~') && c != '`') || GSM_CHARACTERS.contains(c))
 }
 
 /// Returns in how many parts a text is sent (3GPP TS 23.038 and 23.040).
@@ -71,7 +80,7 @@ impl BodyFormat {
             "encoding" => encoding.map(str::to_owned),
             "to" => Some(self.escape(&envelope.to)),
             "digits" => Some(self.escape(envelope.to.trim_start_matches('+'))),
-            "text" => Some(self.escape(&envelope.text)),
+            "text" => Some(self.escape(&envelope.text.chars().map(plain).collect::<String>())),
             "id" => Some(self.escape(&envelope.id)),
             "parts" => Some(count_parts(&envelope.text).to_string()),
             "urgent" => Some(u8::from(envelope.is_urgent).to_string()),
