@@ -354,6 +354,8 @@ export const tests = {
         await search.press("Enter");
         await a.getByText("Planners create rotas").waitFor();
         await a.goBack();
+        await search.fill("how to remove a user");
+        await expect(a.locator(".adm-find a").first()).toHaveText("People");
         await search.fill("hotline");
         await look(a, "admin-search");
         await accessible(a, "admin-search");

@@ -28,6 +28,7 @@ async function openEntry(desk) {
     await button(desk, "Let people in").click();
     await desk.getByRole("checkbox", { name: "Ward 4" }).check();
     await desk.getByText("Need another way: 2").waitFor();
+    await desk.getByText("Nobody here gets a text message").waitFor();
     await lookAtBothWidths(desk, "entry-dialog");
     await button(desk, "Open and send").click();
     await desk.getByText("Entry is open until").waitFor();

@@ -1,6 +1,6 @@
 /** Finds pages of the administration, and fields of its settings, by their labels and by everyday words. */
 import type { Translate, TranslationKey } from "../../i18n/i18n.ts";
-import { matcherOf } from "../../model/folding.ts";
+import { matcherOf, typedWords } from "../../model/folding.ts";
 import type { Route } from "../../model/route.ts";
 import { routeOf, type Entry } from "./entries.ts";
 
@@ -57,6 +57,9 @@ export const SETTINGS: Readonly<Record<string, readonly [label: TranslationKey, 
     recovery: ["adminRecovery.title", "adminSearch.recovery"],
 };
 
+/** Shorter words are mostly articles and prepositions. */
+const KEYWORD_LENGTH_MIN = 4;
+
 export interface Found {
     label: string;
     /** The entry that it is under. */
@@ -81,9 +84,18 @@ export function searchAdmin(entries: readonly Entry[], typed: string, t: Transla
             ),
         );
 
-    const matches = matcherOf(typed);
-    return [...pages, ...fields]
-        .filter(({ found, words }) => matches(`${found.label}\n${found.place}\n${words}`))
-        .map(({ found }) => found)
-        .sort((one, other) => Number(matches(other.label)) - Number(matches(one.label)));
+    const find = (wanted: string): Found[] => {
+        const matches = matcherOf(wanted);
+        return [...pages, ...fields]
+            .filter(({ found, words }) => matches(`${found.label}\n${found.place}\n${words}`))
+            .map(({ found }) => found)
+            .sort((one, other) => Number(matches(other.label)) - Number(matches(one.label)));
+    };
+
+    // People also type phrases, such as "delete a user".
+    const exact = find(typed);
+    const keywords = typedWords(typed).filter((word) => word.length >= KEYWORD_LENGTH_MIN);
+    if (exact.length > 0 || keywords.length === 0) return exact;
+    const withAll = find(keywords.join(" "));
+    return withAll.length > 0 ? withAll : [...new Set(keywords.flatMap(find))];
 }

@@ -9,6 +9,7 @@ import {
     unreadConversations,
     unreadMentions,
     type ListFilter,
+    isHidden,
 } from "../../model/roomSummary.ts";
 import { IconButton } from "../../design/Button.tsx";
 import { EmptyState } from "../../design/Empty.tsx";
@@ -190,7 +191,7 @@ export function RoomListPane({ current, filter, onFilter }: Props) {
                     </Virtualizer>
                 ) : (
                     words.trim() === "" && (
-                        <NoRooms known={all.length > 0} synced={synced} onNew={() => setMaking(true)} />
+                        <NoRooms known={!all.every(isHidden)} synced={synced} onNew={() => setMaking(true)} />
                     )
                 )}
                 {!synced && client.session.fresh && all.length > 0 && (

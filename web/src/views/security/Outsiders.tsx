@@ -58,6 +58,9 @@ export function Outsiders({ groups }: { groups?: readonly string[] }) {
                 {minutes > 0 && t("security.entryMinutes", { count: minutes })}
             </p>
             <ErrorLine error={data.error} />
+            {groups && sent + waiting === 0 && others > 0 && (
+                <p className="notice urgent">{t("security.entryNobody")}</p>
+            )}
             {found.has_failures && (
                 <p className="notice urgent" role="alert">
                     {t("security.entryFailures")}

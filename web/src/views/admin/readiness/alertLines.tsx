@@ -60,7 +60,7 @@ export function alertLines(
                   title: t("adminReadiness.signedIn", share(found.signed_in)),
                   text: [
                       t("adminReadiness.signedInText"),
-                      found.could_be_let_in ? t("adminReadiness.couldBeLetIn", { count: found.could_be_let_in }) : "",
+                      entryText(found, t),
                       found.warnsNewcomers ? t("adminReadiness.newcomersWarned") : "",
                   ]
                       .join(" ")
@@ -97,6 +97,11 @@ export function alertLines(
             step: test?.open ? undefined : (isPrimary) => <SendTest isPrimary={isPrimary} onDone={reload} />,
         },
     ];
+}
+
+function entryText({ could_be_let_in: count, signed_in, people }: Readiness, t: Translate): string {
+    if (count > 0) return t("adminReadiness.couldBeLetIn", { count });
+    return signed_in < people ? t("adminReadiness.nobodyCouldBeLetIn") : "";
 }
 
 function templatesLine(found: Readiness, t: Translate, language: Language, reload: () => void): LineProps {

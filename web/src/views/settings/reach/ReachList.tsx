@@ -66,12 +66,12 @@ export function ReachList() {
                 <p className="ct urgent">{t("notifications.nothingRings")}</p>
             )}
             <MutedNotices />
-            <TestRing />
+            <TestRing hasDevices={devices?.length !== 0} />
         </section>
     );
 }
 
-function TestRing() {
+function TestRing({ hasDevices }: { hasDevices: boolean }) {
     const t = useTranslation();
     const language = useLanguage();
     const { sdk } = useClient();
@@ -82,7 +82,9 @@ function TestRing() {
         setTimeout(() => setTimeout(startSiren(false), SIREN_MS), TEST_DELAY_SECONDS * 1_000);
         await pushApi(sdk).test(language);
     };
-    const sent = t("notifications.testSent", { seconds: TEST_DELAY_SECONDS });
+    const sent = t(hasDevices ? "notifications.testSent" : "notifications.testSentHere", {
+        seconds: TEST_DELAY_SECONDS,
+    });
     return (
         <>
             <div className="row wrap">

@@ -15,6 +15,8 @@ import {
 } from "./ProviderForm.tsx";
 import { KINDS, keepsSecrets, settingsOf, textsOf, type Preset, type Settings, type Texts } from "./smsKinds.ts";
 
+const BODY_EXAMPLES = { json: '{"to": "{to}", "text": "{text}"}', form: "to={to}&text={text}" };
+
 type Bind = ReturnType<typeof useTexts<keyof Texts>>[1];
 
 const TOKEN_BYTES = 16;
@@ -168,7 +170,14 @@ function HttpRequest({ kept, format, onFormat, dropsHeaders, onDropHeaders, bind
                 ]}
                 onChange={onFormat}
             />
-            {format !== "query" && <LinesField label="adminProviders.body" hint={hint} {...bind("body")} />}
+            {format !== "query" && (
+                <LinesField
+                    label="adminProviders.body"
+                    hint={hint}
+                    placeholder={BODY_EXAMPLES[format]}
+                    {...bind("body")}
+                />
+            )}
         </>
     );
 }
