@@ -48,20 +48,13 @@ async function rehearseOutage(studio) {
 }
 
 /** @type {Scene} */
-export async function ready(studio) {
-    await studio.once(rehearseOutage);
-    await studio.go("/admin/overview", `${REHEARSAL}:has-text("22 of 24")`);
-
-    // On a slow machine, the server reports an overload for a while.
-    await studio.page.locator('[data-line][data-state="gap"]').first().waitFor({ state: "detached" });
-    await studio.page.locator(".readiness").evaluate((list) => {
-        for (let parent = list; parent; parent = parent.parentElement) parent.scrollTop = 0;
-    });
-}
+export const ready = (studio) => studio.go("/admin/overview", "text=Next step");
 
 /** @type {Scene} */
 export async function outageRehearsal(studio) {
-    await ready(studio);
+    await studio.once(rehearseOutage);
+    await studio.go("/admin/overview", `${REHEARSAL}:has-text("22 of 24")`);
+
     const result = studio.page.locator(REHEARSAL);
     await result.getByText("Not reached, and why").click();
     await result.getByText("Tomasz Nowak").waitFor();
