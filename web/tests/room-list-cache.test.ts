@@ -112,6 +112,7 @@ function room(roomId: string, at: number, membership = "join") {
         isSpaceRoom: () => false,
         timeline: [],
         currentState: { getStateEvents: () => null },
+        client: { getDomain: () => "b" },
     };
 }
 

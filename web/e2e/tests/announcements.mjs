@@ -111,7 +111,7 @@ export const tests = {
         await signIn(nurse, crowd[0]);
         await openRoom(nurse, "News");
         await reads(nurse, "Teams is down");
-        await reader.getByText(/passed earlier messages on to/).waitFor();
+        await reader.getByText(/passed recent messages on to/).waitFor();
         await look(reader, "announcements-passed-key");
     }),
 

@@ -41,6 +41,8 @@ export const tests = {
 
         await server.kill();
         await server.preview?.close();
+        // The banner moves the menu.
+        await page.getByText("Offline since").first().waitFor();
         const [manual] = await Promise.all([
             page.context().waitForEvent("page"),
             page.click('.adm-nav a:has-text("Manual")'),

@@ -91,6 +91,9 @@ export const tests = {
         await a.waitForSelector('.segm button:has-text("Unchanged 300")');
         assert.equal(await a.locator('.adm-main header .btn.pri:has-text("Import")').count(), 0);
 
+        // The import has not made the administrator a member.
+        const { group_id: emergency } = groups.find(({ name }) => name === "Emergency department");
+        await ask("POST", `/groups/${emergency}/members`, { add: [anna.id] });
         await a.click('.rail a:has-text("Chats")');
         await a.click('.rrow:has-text("Emergency department")');
         await a.fill(".cmp textarea", "Welcome");
