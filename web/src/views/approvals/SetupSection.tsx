@@ -18,7 +18,7 @@ import "../alerts/alerts.css";
 
 const REFRESH_MS = 15_000;
 
-/** Each section loads it anew, because people sign what it says. */
+/** Each section reloads the set-up, because people sign what it says. */
 export const useSetup = (section: string): ServerData<Schemas["Setup"]> =>
     useServerData(alertsApiOf, ["approvals setup", section], useApprovals().setup, REFRESH_MS);
 
