@@ -4,10 +4,10 @@ mod readiness;
 
 use std::time::Duration;
 
-use alphorn_config::time::format_time;
 use alphorn_host::checks::Check;
 use alphorn_host::doctor::{Announcement, Finding};
 use alphorn_host::node::Node;
+use alphorn_host::show::readable_time;
 use alphorn_model::{Refusal, TimestampMs, alert::Channel};
 
 use crate::channel_status::{ChannelStatus, GatewayStatus};
@@ -99,7 +99,7 @@ fn gateways(alerts: &Alerts, failing: &[GatewayStatus]) -> Finding {
     let mut found = String::new();
     for GatewayStatus { name, error, failing_since, .. } in failing.iter().take(NAMED_GATEWAYS_MAX) {
         text += &format!("\n{name}: {error}");
-        found += &format!("{name} has failed since {}: {error}; ", format_time(*failing_since));
+        found += &format!("{name} has failed since {}: {error}; ", readable_time(*failing_since));
     }
     let is_short = alerts.engine.now_ms().abs_diff(since) < GATEWAY_FAILURE_MS_MIN;
     let remedy = "check that the firewall or `egress.proxy` lets this server reach it";
@@ -128,7 +128,7 @@ fn channel(alerts: &Alerts, status: &ChannelStatus) -> Vec<Finding> {
                     .announced(warning(texts.provider_failing, &format!("{name} ({protocol})\n{error}")))
             }
             (None, Some(at)) => {
-                Finding::good(check, format!("the provider {name} responded at {}", format_time(at)))
+                Finding::good(check, format!("the provider {name} responded at {}", readable_time(at)))
             }
             (None, None) => Finding::warning(
                 check,

@@ -84,10 +84,6 @@ pub(crate) fn milliseconds(time: DateTime) -> TimestampMs {
     Offset::UTC.to_timestamp(time).map_or(0, |time| u64::try_from(time.as_millisecond()).unwrap_or(0))
 }
 
-pub(crate) fn format_time(time: TimestampMs) -> String {
-    utc(time).strftime("%Y-%m-%d %H:%M UTC").to_string()
-}
-
 /// Formats a duration with its two largest units, in symbols that need no translation.
 pub(crate) fn format_duration(ms: u64) -> String {
     match ms {

@@ -2,8 +2,9 @@
 
 use std::fmt::Display;
 
+use alphorn_model::TimestampMs;
 use serde_json::Value;
-use time::OffsetDateTime;
+use time::{Duration, OffsetDateTime};
 
 /// Formats a field.
 pub fn text(value: &Value, field: &str) -> String {
@@ -34,6 +35,12 @@ pub fn timestamp(value: &Value, field: &str) -> String {
         || "-".to_owned(),
         |when| format!("{} {:02}:{:02}Z", when.date(), when.hour(), when.minute()),
     )
+}
+
+/// Formats a time for a sentence that people read: "2027-01-14 08:30 UTC".
+pub fn readable_time(time: TimestampMs) -> String {
+    let when = OffsetDateTime::UNIX_EPOCH.saturating_add(Duration::seconds((time / 1_000).cast_signed()));
+    format!("{} {:02}:{:02} UTC", when.date(), when.hour(), when.minute())
 }
 
 /// Formats a table. Each column is as wide as its widest cell.

@@ -1,9 +1,9 @@
 //! Continuous backups, and whether the server is still mute after a restore.
 
 use alphorn_config::Config;
-use alphorn_config::time::format_time;
 use alphorn_host::doctor::Announcement;
 use alphorn_host::doctor::{Finding, machine};
+use alphorn_host::show::readable_time;
 use alphorn_model::alert::Language;
 
 use crate::cli::continuous::inspected;
@@ -17,7 +17,7 @@ pub fn check(config: &Config) -> Vec<Finding> {
     // Only the running server knows of continuous backups.
     let Ok(status) = inspected(config, Depth::Quick) else { return Vec::new() };
     if let Some(at) = status.muted_restore_ms {
-        let found = format!("the server was restored to {}, and notifies nobody", format_time(at));
+        let found = format!("the server was restored to {}, and notifies nobody", readable_time(at));
         return vec![
             Finding::problem("restore", found, "check the server, then run `alphorn backup resume`")
                 .with_runbook("operate/runbooks/phones-are-silent.md#alphornmuted"),
@@ -117,6 +117,10 @@ fn rehearsal(config: &Config, status: &Status, target: &str) -> Finding {
     let duration = restore_ms.map(|ms| format!("; restoring the database took {} s", ms.div_ceil(1_000)));
     Finding::good(
         CHECK,
-        format!("continuous, to {target}; rehearsed at {}{}", format_time(at), duration.unwrap_or_default()),
+        format!(
+            "continuous, to {target}; rehearsed at {}{}",
+            readable_time(at),
+            duration.unwrap_or_default()
+        ),
     )
 }

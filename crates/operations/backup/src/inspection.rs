@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use alphorn_config::time::format_time;
+use alphorn_host::show::readable_time;
 use alphorn_model::fact::{Actor, AdministrationFact, AuditAction};
 use alphorn_model::{Aggregate, Fact, TimestampMs, secret};
 use serde::{Deserialize, Serialize};
@@ -146,7 +146,7 @@ async fn find_lost_snapshot(target: &Target, at_ms: Option<TimestampMs>) -> Resu
     let names = target.list(SNAPSHOTS).await?;
     let exists = names.iter().filter_map(|name| SnapshotName::parse(name)).any(|one| one.at_ms == at_ms);
 
-    Ok((!exists).then(|| format!("the snapshot of {}", format_time(at_ms))))
+    Ok((!exists).then(|| format!("the snapshot of {}", readable_time(at_ms))))
 }
 
 /// Finds records between a snapshot and the last segment that no segment has.

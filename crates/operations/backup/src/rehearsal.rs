@@ -6,7 +6,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use alphorn_config::time::format_time;
+use alphorn_host::show::readable_time;
 use alphorn_media::storage::Storage;
 use alphorn_model::{Clock, Entropy, TimestampMs};
 use alphorn_store::maintenance;
@@ -91,7 +91,7 @@ impl<'a> Rehearsal<'a> {
         let period = self.archive.periods().await?.pop();
         let period = period.ok_or_else(|| BackupError::Missing("a snapshot".to_owned()))?;
         if period.until_ms.saturating_add(HOUR_MS) < now {
-            return Err(BackupError::Missing(format!("everything since {}", format_time(period.until_ms))));
+            return Err(BackupError::Missing(format!("everything since {}", readable_time(period.until_ms))));
         }
         let at_ms = at_ms.unwrap_or_else(|| choose_time(&period, now, self.entropy));
         self.report.restored_to_ms = Some(at_ms);

@@ -8,13 +8,13 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use alphorn_config::time::format_time;
 use alphorn_engine::Engine;
 use alphorn_host::backend::DATABASE;
 use alphorn_host::checks::Check;
 use alphorn_host::data_dir::{FETCHING_FILES, read_text, write_file};
 use alphorn_host::doctor::Finding;
 use alphorn_host::node::Node;
+use alphorn_host::show::readable_time;
 use alphorn_media::BlobKey;
 use alphorn_media::storage::Storage;
 use alphorn_model::TimestampMs;
@@ -139,7 +139,7 @@ impl Scrubber {
             return Some(damage_finding(damage, self.is_node));
         }
 
-        let read_at = format_time(self.state.lock().database_read_at_ms?);
+        let read_at = readable_time(self.state.lock().database_read_at_ms?);
         Some(Finding::good(CHECK, format!("its checksums and indexes were right at {read_at}")))
     }
 

@@ -1,7 +1,7 @@
 //! The findings about the preparation: people, senders and tests, today and without the Internet.
 
-use alphorn_config::time::format_time;
 use alphorn_host::doctor::{Announcement, Finding, is_nearly_all};
+use alphorn_host::show::readable_time;
 use alphorn_model::{Refusal, TimestampMs};
 
 use crate::readiness::{Gap, Readiness, TEST_AGE_MS_MAX};
@@ -71,7 +71,7 @@ fn rehearsal(last: Option<Rehearsal>, now: TimestampMs) -> Finding {
         0 => String::new(),
         unconfirmed => format!(", {unconfirmed} of them without a confirmation"),
     };
-    let found = format!("the test of {} reached {count} of {people} people{doubt}", format_time(sent_at));
+    let found = format!("the test of {} reached {count} of {people} people{doubt}", readable_time(sent_at));
     let finding = Finding::good_if(
         is_nearly_all(count, people),
         CHECK,
@@ -87,7 +87,7 @@ fn today(state: &Readiness) -> Vec<Finding> {
     let senders: Vec<_> = state.senders.iter().take(5).map(|sender| sender.user_id.as_str()).collect();
     let senders = if senders.is_empty() { "nobody".to_owned() } else { senders.join(", ") };
     let test = state.last_test.as_ref().map_or("none was sent yet".to_owned(), |test| {
-        format!("{} of {people} people answered the test of {}", test.answered, format_time(test.sent_at))
+        format!("{} of {people} people answered the test of {}", test.answered, readable_time(test.sent_at))
     });
     let lines: [(_, _, &[_], _); 5] = [
         (

@@ -2,6 +2,7 @@
 
 use alphorn_alert_tables::{Incident, prelude::*};
 use alphorn_engine::ReadError;
+use alphorn_host::show::readable_time;
 use alphorn_model::{
     Refusal, TimestampMs,
     evidence::{Regime, ReportStage},
@@ -18,7 +19,7 @@ use super::{
 use crate::tables::EvidenceQueries as _;
 use crate::{
     availability::measure,
-    quarter::{DAY_MS, HOUR_MS, format_duration, format_time},
+    quarter::{DAY_MS, HOUR_MS, format_duration},
     service::{Principal, conflict},
 };
 
@@ -50,7 +51,8 @@ fn availability(
     until: TimestampMs,
 ) -> Result<String, ReadError> {
     let from = from.max(until.saturating_sub(PERIOD_MS_MAX)) / HOUR_MS * HOUR_MS;
-    let mut lines = vec![format!("{} {} – {}", texts.availability, format_time(from), format_time(until))];
+    let mut lines =
+        vec![format!("{} {} – {}", texts.availability, readable_time(from), readable_time(until))];
     for one in measure(reader, from, until)? {
         let (unavailable, unknown) = (format_duration(one.unavailable_ms), format_duration(one.unknown_ms));
         lines.push(format!(
@@ -95,7 +97,9 @@ impl Principal {
                 (texts.due, deadline.due_at_ms),
             ];
             lines.extend(
-                times.into_iter().filter_map(|(label, time)| Some(format!("{label} {}", format_time(time?)))),
+                times
+                    .into_iter()
+                    .filter_map(|(label, time)| Some(format!("{label} {}", readable_time(time?)))),
             );
             let until = incident.closed_at.map_or(now, |closed| now.min(closed.next_multiple_of(HOUR_MS)));
             let from = assessment.aware_at_ms.min(incident.opened_at);

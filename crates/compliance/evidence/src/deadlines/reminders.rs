@@ -4,6 +4,7 @@ use std::{collections::BTreeSet, time::Duration};
 
 use alphorn_alert_tables::prelude::*;
 use alphorn_engine::ReadError;
+use alphorn_host::show::readable_time;
 use alphorn_model::{
     Aggregate, Fact, Refusal, TimestampMs,
     evidence::DeadlineReminder,
@@ -18,10 +19,7 @@ use super::{
 };
 use crate::queries::Queries as _;
 use crate::tables::{EvidenceQueries as _, IncidentReporting};
-use crate::{
-    quarter::{HOUR_MS, format_time},
-    service::Evidence,
-};
+use crate::{quarter::HOUR_MS, service::Evidence};
 
 const INTERVAL: Duration = Duration::from_secs(15);
 
@@ -101,7 +99,7 @@ impl Evidence {
             regime_name(reminder.regime),
             texts.stage(reminder.stage),
             if reminder.level == OVERDUE { texts.overdue } else { texts.due },
-            format_time(reminder.due_at_ms)
+            readable_time(reminder.due_at_ms)
         );
         // The queue of rotas sends messages to the alert rooms of people.
         let messages =

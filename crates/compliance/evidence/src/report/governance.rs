@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use alphorn_engine::ReadError;
+use alphorn_host::show::readable_time;
 use alphorn_model::{TimestampMs, evidence::ReviewedRole};
 use alphorn_store::{AuditEntry, AuditFilter, Reader};
 
@@ -11,7 +12,6 @@ use crate::queries::Queries as _;
 use crate::tables::security_log::{SECURITY_LOG_LIFETIME_MS, SecurityLogQueries as _};
 use crate::{
     access_review::{COMPLETE, DECISIONS_MAX, holders},
-    quarter::format_time,
     security_log::Forwarding,
 };
 
@@ -43,7 +43,7 @@ pub(super) fn access_review(reader: &Reader<'_>, period: &Period) -> Result<Line
         line.actions(reader, period, action)?;
     }
     let people = decisions.into_iter().map(|one| one.by).chain([by]);
-    Ok(line.declared(format!("Completed on {}. {counts}", format_time(time)), people).with(values))
+    Ok(line.declared(format!("Completed on {}. {counts}", readable_time(time)), people).with(values))
 }
 
 pub(super) fn administrators(reader: &Reader<'_>, period: &Period) -> Result<Line, ReadError> {
@@ -117,7 +117,7 @@ pub(super) fn forwarded(reader: &Reader<'_>, forwarding: Option<Forwarding>) -> 
     };
     let waiting = reader.audit_head()?.0.saturating_sub(audit_entry)
         + reader.security_log_head()?.saturating_sub(security_entry);
-    let contact = sent_at_ms.map_or_else(|| "never".to_owned(), format_time);
+    let contact = sent_at_ms.map_or_else(|| "never".to_owned(), readable_time);
     if sent_at_ms.is_some() {
         line.add_record(format!(
             "{collector}: audit entries to {audit_entry}, security entries to {security_entry}"
@@ -136,7 +136,7 @@ pub(super) fn declarations(reader: &Reader<'_>, period: &Period) -> Result<Vec<L
             Some(declaration) => {
                 line.add_record(format!(
                     "audit entry `declarations.set` of {}",
-                    format_time(declaration.time)
+                    readable_time(declaration.time)
                 ));
                 line.declared(declaration.text, [declaration.by]).with([("declared_at_ms", declaration.time)])
             }

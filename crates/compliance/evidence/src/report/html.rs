@@ -1,12 +1,12 @@
 //! A report as a page for reading and printing. It loads nothing, and has no scripts.
 
+use alphorn_host::show::readable_time;
 use alphorn_model::text::escape_markup;
 
 use super::{
     Report,
     line::{Basis, Line},
 };
-use crate::quarter::format_time;
 
 const STYLE: &str = "body{font:15px/1.45 system-ui,sans-serif;max-width:52em;margin:2em auto;padding:0 1em}\
                      section{border-top:1px solid #bbb;break-inside:avoid}h2{font-size:1.1em}\
@@ -46,7 +46,7 @@ fn section(line: &Line) -> String {
 
 pub(super) fn render(report: &Report) -> String {
     let title = escape_markup(&format!("Evidence of {} for the quarter {}", report.server, report.quarter));
-    let [from, until, issued] = [report.from_ms, report.until_ms, report.issued_at_ms].map(format_time);
+    let [from, until, issued] = [report.from_ms, report.until_ms, report.issued_at_ms].map(readable_time);
     let mut html = format!(
         "<!doctype html>\n<html lang=\"en\"><meta charset=\"utf-8\"><title>{title}</title>\n\
          <meta name=\"viewport\" content=\"width=device-width\"><style>{STYLE}</style>\n<h1>{title}</h1>\n\

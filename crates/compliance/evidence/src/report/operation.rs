@@ -2,6 +2,7 @@
 
 use alphorn_alert_tables::{Incident, prelude::*};
 use alphorn_engine::ReadError;
+use alphorn_host::show::readable_time;
 use alphorn_model::Position;
 use alphorn_store::{AuditEntry, AuditFilter, Reader};
 
@@ -10,7 +11,7 @@ use crate::tables::EvidenceQueries as _;
 use crate::{
     availability::{Measurement, measure},
     deadlines::deadlines,
-    quarter::{format_duration, format_time},
+    quarter::format_duration,
 };
 
 /// The number of incidents that are read at once.
@@ -69,7 +70,7 @@ fn add_authors(reader: &Reader<'_>, line: &mut Line, watcher: &str) -> Result<()
     line.is_incomplete |= next.is_some();
     entries.reverse();
     if let Some(first) = entries.first() {
-        line.figure.push_str(&format!(" That watcher was first set up on {}.", format_time(first.time)));
+        line.figure.push_str(&format!(" That watcher was first set up on {}.", readable_time(first.time)));
         line.values.insert("set_up_at_ms".to_owned(), first.time);
     }
     for entry in entries {

@@ -1,10 +1,11 @@
 //! The line about drills that change the site.
 
 use alphorn_engine::ReadError;
+use alphorn_host::show::readable_time;
 use alphorn_store::{AuditEntry, AuditFilter, Reader};
 
 use super::line::{COUNTED_MAX, Line, Period, count, detail};
-use crate::quarter::{format_duration, format_time};
+use crate::quarter::format_duration;
 
 /// The target of all entries about this kind of drill.
 pub(super) const KIND: &str = "change_site";
@@ -37,7 +38,7 @@ pub(super) fn site_drills(reader: &Reader<'_>, period: &Period) -> Result<Line, 
     let last_ms = entries.iter().find(|entry| ends_round_trip(entry)).map(|entry| entry.time);
     let is_overdue = last_ms.is_none_or(|at| period.until.saturating_sub(at) > INTERVAL_MS);
     let mut figure = match last_ms {
-        Some(at) => format!("A change of site and back last passed on {}.", format_time(at)),
+        Some(at) => format!("A change of site and back last passed on {}.", readable_time(at)),
         None => "No change of site and back has passed yet.".to_owned(),
     };
     if is_overdue {
