@@ -2,9 +2,6 @@
 
 use alphorn_http::settings::Settings;
 
-/// The name of the setting. Saving an SMS gateway changes it, and removing the gateway does not.
-pub const SETTING: &str = "phone_country";
-
 /// Where the country comes from. The file wins. Cheap to clone.
 #[derive(Clone)]
 pub struct Country {
@@ -18,6 +15,6 @@ impl Country {
     /// Returns its present code, such as `41`.
     #[must_use]
     pub fn code(&self) -> Option<u16> {
-        self.configured.or_else(|| self.settings.number(SETTING)?.try_into().ok())
+        self.settings.country_code(self.configured)
     }
 }

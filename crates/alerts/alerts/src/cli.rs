@@ -21,7 +21,7 @@ use serde_json::{Value, json};
 
 use crate::config::AlertsConfig;
 use crate::control::ControlRequest;
-use crate::start::{email_route, sms_route, voice};
+use crate::start::{COUNTRY_PATH, email_route, sms_route, voice};
 
 /// `alphorn alert`
 pub fn alert(config: &Config, output: Output, command: &AlertCommand) -> anyhow::Result<()> {
@@ -83,7 +83,7 @@ async fn test(config: &Config, output: Output, to: &str) -> anyhow::Result<()> {
         let to = if is_address {
             to.to_owned()
         } else {
-            phone::parse(to, config.section::<AlertsConfig>().country_code())
+            phone::parse(to, country_code(config).await?)
                 .context("expected an e-mail address, or a number such as +41795550102")?
         };
         let error = provider
@@ -112,11 +112,20 @@ async fn test_saved(config: &Config, to: &str) -> anyhow::Result<Option<Value>> 
     Ok(test.map(|test| test_result(&test.name, test.error.map(ProviderError::Refused))))
 }
 
+/// Only a running server knows the country that an administrator has saved.
+async fn country_code(config: &Config) -> anyhow::Result<Option<u16>> {
+    let configured = config.section::<AlertsConfig>().country_code();
+    if configured.is_some() || !matches!(client::connect(&config.data_dir).await, Ok(Some(_))) {
+        return Ok(configured);
+    }
+
+    let folder = config.data_dir.clone();
+    let ask = move || client::ask_server(&folder, COUNTRY_PATH, &());
+    Ok(serde_json::from_value(tokio::task::spawn_blocking(ask).await??)?)
+}
+
 async fn test_call(config: &Config, output: Output, to: &str) -> anyhow::Result<()> {
-    let country = Country {
-        configured: config.section::<AlertsConfig>().country_code(),
-        settings: Settings::default(),
-    };
+    let country = Country { configured: country_code(config).await?, settings: Settings::default() };
     let to = parse_number(to, country.code()).context("expected a number such as +41795550102 or 4711")?;
     let mut results = Vec::new();
     for system in voice(config, &country)?.systems {

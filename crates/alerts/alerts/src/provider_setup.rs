@@ -1,8 +1,8 @@
 //! Trying, saving and removing the mail server and the SMS gateway that administrators enter.
 
-use alphorn_alert_channels::country;
 use alphorn_alert_channels::provider::{Provider, ProviderError, test_message, with_timeout};
 use alphorn_host::{premises, setting_maps};
+use alphorn_http::settings::PHONE_COUNTRY;
 use alphorn_mail::saved::ensure;
 use alphorn_model::{
     Aggregate, Fact, Refusal,
@@ -137,7 +137,7 @@ impl Alerts {
 
         let decision = engine.decide(Aggregate::Server, move |reader| {
             let mut changes = Map::from_iter([(F::SETTING.to_owned(), json!(sealed))]);
-            changes.extend(country_code.map(|code| (country::SETTING.to_owned(), code.into())));
+            changes.extend(country_code.map(|code| (PHONE_COUNTRY.to_owned(), code.into())));
             let mut locations = setting_maps::read(reader, premises::SETTING)?;
             if is_other_host && locations.remove(&id).is_some() {
                 changes.insert(premises::SETTING.to_owned(), locations.into());

@@ -65,6 +65,7 @@ pub const RATES: [(&str, Rate); 13] = [
 /// The paths of [`control_routes`].
 pub(crate) const CONTROL_PATH: &str = "/_alphorn/local/v1/channels";
 pub(crate) const READINESS_PATH: &str = "/_alphorn/local/v1/readiness";
+pub(crate) const COUNTRY_PATH: &str = "/_alphorn/local/v1/phone_country";
 /// The folder in the data directory with the copies of other sites.
 const COPIES_FOLDER: &str = "site-copies";
 /// The timeout of requests to Asterisk.
@@ -194,6 +195,7 @@ pub fn control_routes(alerts: Alerts) -> Router {
                 response(alerts.test_saved_provider(&to).await)
             }),
         )
+        .route(COUNTRY_PATH, post(async |State(alerts): State<Alerts>| Json(alerts.settings.country_code())))
         .with_state(alerts.clone());
     let readiness = move || async move {
         let engine = service.engine.clone();

@@ -251,6 +251,12 @@ impl App {
         self.config().search_finds_everyone.unwrap_or_else(|| self.registration() != Registration::Open)
     }
 
+    /// Returns the country of phone numbers in national format, such as `41`.
+    #[must_use]
+    pub fn country_code(&self) -> Option<u16> {
+        self.settings().country_code(self.config().country_code)
+    }
+
     /// Returns the size limit of an upload in bytes.
     #[must_use]
     pub fn upload_bytes_max(&self) -> u64 {

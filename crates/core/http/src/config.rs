@@ -56,9 +56,9 @@ pub struct HandlerConfig {
     pub copy_fallback_keys: bool,
     /// In a cluster, the URLs of the nodes that serve clients now.
     pub nodes: Option<watch::Receiver<Vec<String>>>,
-    /// The country of phone numbers in national format.
+    /// The country that the file names for phone numbers. Use [`crate::App::country_code`], which also knows a saved one.
     pub country_code: Option<u16>,
-    /// Whether the server can send e-mail.
+    /// Whether the file names a mail server. Without one, an administrator can have saved one.
     pub email: bool,
     /// The path of the call service, or `None` if calls are disabled.
     pub calls_path: Option<&'static str>,

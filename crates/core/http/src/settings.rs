@@ -14,6 +14,9 @@ pub const PLAIN_PASSWORDS: &str = "plain_passwords";
 /// Whether the password of a directory unlocks encrypted history.
 pub const DIRECTORY_UNLOCKS: &str = "unlock_with_directory_password";
 
+/// The country of phone numbers in national format. Saving an SMS gateway changes it, and removing the gateway does not.
+pub const PHONE_COUNTRY: &str = "phone_country";
+
 /// The settings that administrators have changed, as of the last applied record. Cheap to clone.
 #[derive(Clone, Default)]
 pub struct Settings(Arc<RwLock<Map<String, Value>>>);
@@ -94,6 +97,12 @@ impl Settings {
     #[must_use]
     pub fn keys(&self, name: &str) -> Vec<String> {
         self.0.read().get(name).and_then(Value::as_object).into_iter().flat_map(Map::keys).cloned().collect()
+    }
+
+    /// Returns the country of phone numbers in national format, such as `41`. That of the configuration file wins.
+    #[must_use]
+    pub fn country_code(&self, configured: Option<u16>) -> Option<u16> {
+        configured.or_else(|| self.number(PHONE_COUNTRY)?.try_into().ok())
     }
 
     /// The names of the changed settings.

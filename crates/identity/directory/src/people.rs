@@ -71,7 +71,7 @@ impl Directory {
                 return Ok((Vec::new(), (Outcome::Conflict, false)));
             }
             let was_admin = reader.account(&id)?.is_some_and(|account| account.admin);
-            let (facts, outcome) = decide(reader, &id, update.entry.clone(), app.config().country_code)?;
+            let (facts, outcome) = decide(reader, &id, update.entry.clone(), app.country_code())?;
             Ok((facts, (outcome, was_admin)))
         });
         let (outcome, was_admin) = decision.await?;

@@ -4,7 +4,7 @@ use alphorn_tests::alerts::{ALERTS, number, nurse, officer, plan, raise, set_pro
 use alphorn_tests::mock::Mock;
 use alphorn_tests::sms::SmsGateway;
 use alphorn_tests::smtp::SmtpServer;
-use alphorn_tests::{Server, User};
+use alphorn_tests::{Server, User, segment};
 use serde_json::{Value, json};
 
 use super::{
@@ -50,6 +50,43 @@ async fn the_first_prefix_names_the_country_also_for_calls_and_after_the_gateway
     assert_eq!(saved(&root).await["country_code"], 41);
     assert!(test_call(&root, "143").await.contains("143 is not among"));
     assert!(test_call(&root, MOBILE).await.contains("+41795550102 is not among"));
+}
+
+#[tokio::test]
+async fn the_saved_country_applies_to_staff_lists_profiles_and_test_calls_unless_the_file_names_one() {
+    for (config, expected) in [("", "+41795550102"), ("[alerts]\ncountry_code = 33", "+33795550102")] {
+        let (server, root) = start(config).await;
+        let (gateway, phone_system) = (SmsGateway::start().await.unwrap(), Mock::start().await.unwrap());
+        let system = json!({
+            "address": phone_system.address.to_string(), "transport": "tcp", "user": "alphorn", "extensions": ["1xx"],
+        });
+        root.put(&format!("{ALERTS}/phone_system"), system).await.expect_ok();
+        save(&root, &described(&gateway), "+41795550100").await;
+
+        let list = json!({ "people": [{ "username": "ben", "display_name": "Ben", "phone": "795550102" }] });
+        let imported = root.post(&format!("{ADMIN}/people/import"), list).await.expect_ok();
+        assert_eq!(imported["people"][0]["phone"], expected, "{imported}");
+
+        set_profile(&root, "phone", "795550102").await;
+        let profile = root.get(&format!("/_matrix/client/v3/profile/{}", segment(&root.user_id))).await;
+        assert_eq!(profile.expect_ok()["io.alphorn.phone"], expected);
+
+        let call = server.run_async(&["alert", "test", "--call", MOBILE]).await;
+        assert!(
+            String::from_utf8_lossy(&call.stdout).contains(&format!("{expected} is not among")),
+            "{call:?}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn findings_write_times_as_people_do() {
+    let ((server, root), gateway) = (start("").await, SmsGateway::start().await.unwrap());
+    save(&root, &described(&gateway), MOBILE).await;
+
+    let findings = doctor(&server).await;
+    let time = findings.split_once("responded at ").expect(&findings).1.lines().next().unwrap();
+    assert_eq!(time.replace(|c: char| c.is_ascii_digit(), "0"), "0000-00-00 00:00 UTC");
 }
 
 #[tokio::test]

@@ -86,8 +86,7 @@ pub(super) async fn put(
     check(&client, &user, &key)?;
     let value = body.remove(&key).ok_or_else(|| Refusal::missing_param(format!("missing field `{key}`")))?;
     check_limit(&app, &client, &key)?;
-    let value =
-        check_value(&key, value, app.config().country_code)?.map(|value| RawJson::of(&value)).transpose();
+    let value = check_value(&key, value, app.country_code())?.map(|value| RawJson::of(&value)).transpose();
     let value = value.map_err(|_| Refusal::bad_json("the value cannot be stored"))?;
     change(&app, &user, key, value).await
 }

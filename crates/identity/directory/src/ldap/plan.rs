@@ -131,7 +131,7 @@ impl Plan {
         plan.report.unreadable = unreadable;
         (plan.report.people, plan.report.groups) = (people.len(), groups.len());
         problems.into_iter().for_each(|problem| plan.report.add_problem(problem));
-        let country_code = directory.app.config().country_code;
+        let country_code = directory.app.country_code();
         let numbers = people.values().filter_map(|entry| crate::people::phone_problem(entry, country_code));
         numbers.for_each(|problem| plan.report.add_problem(problem));
         let lacks_people = lists_nobody(accounts, |subject| people.contains_key(subject));

@@ -188,7 +188,7 @@ async fn plan_all(app: &App, rows: Vec<ImportRow>) -> Result<Vec<std::result::Re
     let checked: Vec<_> = rows
         .into_iter()
         .map(|mut row| {
-            row.check(app.config().country_code)?;
+            row.check(app.country_code())?;
             let suggested = usernames::parse_username(app, &row.username);
             Ok((suggested.map_err(|_| ImportProblem::InvalidUsername)?, row))
         })
