@@ -113,6 +113,12 @@ async function setUpMail(page, mail) {
 async function setUpSms(page, gateway) {
     const card = cardOf(page, "SMS");
     await card.getByRole("button", { name: "Set up SMS" }).click();
+    await card.getByLabel("Allowed numbers begin with").fill("079");
+    await submit(card);
+    await expect(card.getByLabel("Address of the gateway")).toBeFocused();
+    await expect(card.getByLabel("Address of the gateway")).toHaveAccessibleDescription(/Fill in this field/);
+    await expect(card.getByLabel("Allowed numbers begin with")).toHaveAccessibleDescription(/Begin each with \+/);
+
     await card.getByLabel("Address of the gateway").fill(`http://127.0.0.1:${gateway.port}`);
     await card.getByLabel("User name").fill("alphorn");
     await card.getByLabel("Password").fill(PASSWORD);
@@ -125,6 +131,7 @@ async function setUpSms(page, gateway) {
     await accessible(page, "the form of the SMS gateway");
     await submit(card);
     await expect(card).toContainText("In use: Kannel");
+    await expect(card).toContainText("SMS gateway · ");
     assert.deepEqual(gateway.numbers, ["+41795550102"]);
     assert.equal((await fetch(callback)).status, 200);
     await lookAtBothWidths(page, "providers-saved");

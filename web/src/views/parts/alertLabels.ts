@@ -1,6 +1,6 @@
 /** The texts of the API's values, and formats of durations. */
 import type { Schemas } from "../../client/alerts/api.ts";
-import type { TranslationKey } from "../../i18n/i18n.ts";
+import type { Translate, TranslationKey } from "../../i18n/i18n.ts";
 
 type Labels<Name extends keyof Schemas> = Record<Schemas[Name] & string, TranslationKey>;
 
@@ -105,3 +105,7 @@ export function durationText(seconds: number, language: string): string {
     const [unit, size] = UNITS.find(([, size]) => seconds % size === 0) ?? ["second", 1];
     return new Intl.NumberFormat(language, { style: "unit", unit, unitDisplay: "long" }).format(seconds / size);
 }
+
+/** The server calls the gateway from the form "Gateway". Other providers have the names that the configuration gives them. */
+export const providerName = (t: Translate, name: string): string =>
+    name === "Gateway" ? t("alerts.smsGateway") : name;

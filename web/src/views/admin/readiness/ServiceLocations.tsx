@@ -4,6 +4,7 @@ import { Segmented } from "../../../design/Segmented.tsx";
 import type { TranslationKey } from "../../../i18n/i18n.ts";
 import { useClient } from "../../ClientContext.ts";
 import { ErrorLine } from "../../ErrorLine.tsx";
+import { providerName } from "../../parts/alertLabels.ts";
 import { useAsyncAction } from "../../useAsyncAction.ts";
 import { useTranslation } from "../../useTranslation.ts";
 
@@ -23,9 +24,9 @@ export function ServiceLocations({ services, onDone }: { services: Service[]; on
     const action = useAsyncAction();
     const ask = ({ id, kind, name, inside }: Service) => (
         <div key={id} className="row wrap sm" data-service={id}>
-            <span className="grow">{t(QUESTIONS[kind], { name })}</span>
+            <span className="grow">{t(QUESTIONS[kind], { name: providerName(t, name) })}</span>
             <Segmented
-                label={t(QUESTIONS[kind], { name })}
+                label={t(QUESTIONS[kind], { name: providerName(t, name) })}
                 value={String(inside)}
                 options={[
                     { value: "true", label: t("adminReadiness.yes") },

@@ -7,7 +7,7 @@ import { Link } from "../../Link.tsx";
 import { useTranslation, useLanguage } from "../../useTranslation.ts";
 import { Page } from "../../parts/Page.tsx";
 import { Reach } from "../compose/Reach.tsx";
-import { CHANNEL_LABELS } from "../../parts/alertLabels.ts";
+import { CHANNEL_LABELS, providerName } from "../../parts/alertLabels.ts";
 import { useInbox, useAlertAction, alertsApiOf } from "../../data/useAlerts.ts";
 import { useChannels } from "../../data/alertQueries.ts";
 import { useServerData } from "../../data/useServerData.ts";
@@ -90,7 +90,8 @@ function ChannelCard({ status: { channel, providers, ...figures } }: { status: S
             {providers.map(({ name, checked_at, error, sent, failed }) => (
                 <div key={name} className={`al-note ${error ? "critical" : checked_at ? "ok" : "offline"}`}>
                     <b>
-                        {name} · {t(error ? "alerts.failing" : checked_at ? "alerts.working" : "alerts.untested")}
+                        {providerName(t, name)} ·{" "}
+                        {t(error ? "alerts.failing" : checked_at ? "alerts.working" : "alerts.untested")}
                     </b>
                     {error && (
                         <p className="sm" lang="en">

@@ -3,6 +3,7 @@ import { useState } from "react";
 import type { Schemas } from "../../../../client/alerts/api.ts";
 import { Select } from "../../../parts/controls.tsx";
 import { useTranslation } from "../../../useTranslation.ts";
+import { checkEmail, checkHost, checkUrl } from "./checks.ts";
 import {
     LinesField,
     MoreSettings,
@@ -71,7 +72,13 @@ export function MailForm({ saved, onClose }: FormProps<Settings>) {
 
     return (
         <ProviderForm recipient="email" save={(api, to) => api.saveMailServer(settings, to)} onClose={onClose}>
-            <TextField label="adminProviders.server" required placeholder="smtp.example.org" {...bind("server")} />
+            <TextField
+                label="adminProviders.server"
+                required
+                placeholder="smtp.example.org"
+                problem={checkHost(texts.server)}
+                {...bind("server")}
+            />
             <Select
                 label={t("adminProviders.encryption")}
                 value={encryption}
@@ -94,6 +101,7 @@ export function MailForm({ saved, onClose }: FormProps<Settings>) {
                 label="adminProviders.sender"
                 required
                 placeholder={t("adminProviders.senderExample")}
+                problem={checkEmail(texts.sender)}
                 {...bind("sender")}
             />
 
@@ -144,7 +152,8 @@ function Application({ bind }: { bind: ReturnType<typeof useTexts<"tokenUrl" | "
         <>
             <TextField
                 label="adminProviders.tokenUrl"
-                type="url"
+                inputMode="url"
+                problem={checkUrl(bind("tokenUrl").value)}
                 required
                 placeholder="https://login.microsoftonline.com/…/oauth2/v2.0/token"
                 {...bind("tokenUrl")}

@@ -7,6 +7,10 @@ import type { TranslationKey } from "../../../../i18n/i18n.ts";
 import { ErrorText } from "../../../ErrorLine.tsx";
 import { useAlertAction, useInboxStore } from "../../../data/useAlerts.ts";
 import { useTranslation } from "../../../useTranslation.ts";
+import { checkEmail, type Problem } from "./checks.ts";
+
+/** What the server replaces in the request to a gateway. */
+export const PLACEHOLDERS = { to: "{to}", digits: "{digits}", text: "{text}" };
 
 const CAUSES: Record<Schemas["TestCause"], TranslationKey> = {
     certificate: "adminProviders.causeCertificate",
@@ -27,11 +31,12 @@ export interface FormProps<Settings> {
 
 interface ProviderFormProps extends Pick<FormProps<unknown>, "onClose"> {
     recipient: "email" | "tel";
+    checkRecipient?: (to: string) => Problem;
     save: (api: AlertsApi, to: string) => Promise<Schemas["TrialResult"]>;
     children: ReactNode;
 }
 
-export function ProviderForm({ recipient, save, onClose, children }: ProviderFormProps) {
+export function ProviderForm({ recipient, checkRecipient = checkEmail, save, onClose, children }: ProviderFormProps) {
     const t = useTranslation();
     const action = useAlertAction();
     const inbox = useInboxStore();
@@ -51,6 +56,13 @@ export function ProviderForm({ recipient, save, onClose, children }: ProviderFor
     return (
         <form
             className="al-form"
+            onInvalid={(event) => {
+                // The browser's own message would be in the browser's language.
+                event.preventDefault();
+                const first = event.currentTarget.querySelector<HTMLElement>("input:invalid");
+                first?.closest("details")?.setAttribute("open", "");
+                first?.focus();
+            }}
             onSubmit={(event) => {
                 event.preventDefault();
                 action.run(submit);
@@ -60,7 +72,8 @@ export function ProviderForm({ recipient, save, onClose, children }: ProviderFor
             <TextField
                 label={recipient === "email" ? "adminProviders.testAddress" : "adminProviders.testNumber"}
                 hint={t("adminProviders.testHint")}
-                type={recipient}
+                inputMode={recipient}
+                problem={checkRecipient(to)}
                 required
                 value={to}
                 onChange={setTo}
@@ -100,16 +113,28 @@ export function useTexts<Name extends string>(initial: Record<Name, string>) {
     return [texts, bind] as const;
 }
 
-type TextFieldProps = Binding & { label: TranslationKey } & Omit<FieldProps, keyof Binding>;
+type TextFieldProps = Binding & { label: TranslationKey; problem?: Problem } & Omit<FieldProps, keyof Binding>;
 
-export function TextField({ label, onChange, ...field }: TextFieldProps) {
+/** A `problem` keeps the form from being sent, and is shown from that attempt until the next change. */
+export function TextField({ label, problem, onChange, ...field }: TextFieldProps) {
     const t = useTranslation();
+    const [isRefused, setRefused] = useState(false);
+
+    const wrong = field.value ? problem : field.required && "adminProviders.required";
+    // The browser checks numbers.
+    const message = field.type === "number" ? "adminProviders.badNumber" : wrong;
     return (
         <Field
             label={t(label)}
             autoComplete="off"
             spellCheck={false}
-            onChange={(event) => onChange(event.target.value)}
+            ref={(input) => input?.setCustomValidity(wrong || "")}
+            error={isRefused && message ? t(message, PLACEHOLDERS) : null}
+            onInvalid={() => setRefused(true)}
+            onChange={(event) => {
+                setRefused(false);
+                onChange(event.target.value);
+            }}
             {...field}
         />
     );

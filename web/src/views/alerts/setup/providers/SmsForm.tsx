@@ -4,10 +4,12 @@ import { Button } from "../../../../design/Button.tsx";
 import { Field } from "../../../../design/Field.tsx";
 import { Checkbox, Select } from "../../../parts/controls.tsx";
 import { useTranslation } from "../../../useTranslation.ts";
+import { checkPlaceholders, checkPrefixes, checkTestNumber, checkUrl } from "./checks.ts";
 import {
     LinesField,
     MoreSettings,
     PasswordField,
+    PLACEHOLDERS,
     ProviderForm,
     TextField,
     useTexts,
@@ -21,9 +23,6 @@ type Bind = ReturnType<typeof useTexts<keyof Texts>>[1];
 
 const TOKEN_BYTES = 16;
 const PRESETS = Object.entries(KINDS).map(([preset, { name }]) => [preset as Preset, name] as const);
-
-/** What the server replaces in the request. */
-const PLACEHOLDERS = { to: "{to}", digits: "{digits}", text: "{text}" };
 
 const newToken = (): string =>
     Array.from(crypto.getRandomValues(new Uint8Array(TOKEN_BYTES)), (byte) => byte.toString(16).padStart(2, "0")).join(
@@ -46,7 +45,12 @@ export function SmsForm({ saved, callbackUrl, onClose }: FormProps<Settings> & {
     const settings = settingsOf(draft, keepsToken ? null : token);
 
     return (
-        <ProviderForm recipient="tel" save={(api, to) => api.saveSmsGateway(settings, to)} onClose={onClose}>
+        <ProviderForm
+            recipient="tel"
+            checkRecipient={(to) => checkTestNumber(to, texts.prefixes)}
+            save={(api, to) => api.saveSmsGateway(settings, to)}
+            onClose={onClose}
+        >
             <Select
                 label={t("adminProviders.kind")}
                 value={preset}
@@ -70,6 +74,7 @@ export function SmsForm({ saved, callbackUrl, onClose }: FormProps<Settings> & {
                 hint={t("adminProviders.prefixesHint")}
                 required
                 placeholder="+417"
+                problem={checkPrefixes(texts.prefixes)}
                 {...bind("prefixes")}
             />
             <TextField
@@ -105,7 +110,8 @@ function Account({ preset, isKept, bind }: { preset: Preset; isKept: boolean; bi
             {address && (
                 <TextField
                     label="adminProviders.address"
-                    type="url"
+                    inputMode="url"
+                    problem={checkUrl(bind("address").value)}
                     required
                     placeholder={address}
                     {...bind("address")}
@@ -139,6 +145,10 @@ interface HttpRequestProps {
 function HttpRequest({ kept, format, onFormat, dropsHeaders, onDropHeaders, bind }: HttpRequestProps) {
     const t = useTranslation();
     const hint = t(kept ? "adminProviders.kept" : "adminProviders.neverShown");
+
+    const url = bind("url").value;
+    const body = format === "query" ? "" : bind("body").value.trim();
+    const keepsBody = kept && format !== "query" && !body;
     return (
         <>
             <p className="sm muted">{t("adminProviders.requestHint", PLACEHOLDERS)}</p>
@@ -147,6 +157,7 @@ function HttpRequest({ kept, format, onFormat, dropsHeaders, onDropHeaders, bind
                 hint={hint}
                 required={!kept}
                 placeholder={kept ? `${kept.origin}/…` : "https://sms.example.com/v1/messages"}
+                problem={checkUrl(url) ?? (keepsBody ? undefined : checkPlaceholders(url + body))}
                 {...bind("url")}
             />
             {!dropsHeaders && (
