@@ -2,6 +2,7 @@
 import { beforeAll, expect, test, vi } from "vitest";
 import type { Finding } from "../src/client/admin/operation.ts";
 import { language, t } from "../src/i18n/i18n.ts";
+import { UnreachablePage } from "../src/views/admin/people/UnreachablePage.tsx";
 import { Checklist } from "../src/views/admin/readiness/Checklist.tsx";
 import { withFindings } from "../src/views/admin/readiness/findingLines.tsx";
 import type { LineProps } from "../src/views/admin/readiness/Line.tsx";
@@ -12,6 +13,9 @@ import { render } from "./render.tsx";
 vi.mock("../src/views/parts/controls.tsx", () => ({
     PersonName: ({ id }: { id: string }) => (id === "@beat:example.org" ? "Beat Lüthi" : id),
 }));
+const unreachable = vi.hoisted(() => vi.fn());
+vi.mock("../src/client/notifications/pushDevices.ts", () => ({ pushApi: () => ({ unreachable }) }));
+vi.mock("../src/design/useMedia.ts", () => ({ PHONE: "", useMedia: () => false }));
 beforeAll(() => language.loadNamespace("admin"));
 
 function finding(id: string, details: Partial<Finding> = {}): Finding {
@@ -117,4 +121,35 @@ test("a blank is a marked word, and other braces are shown as they would be sent
     const { page } = await render(<Blanks of="Evacuate {place} {now}" only={["place"]} />);
 
     expect(page.innerHTML).toBe('Evacuate <mark class="blank">place</mark> {now}');
+});
+
+test.each([
+    [false, "Set up SMS or calls"],
+    [true, "Check phone numbers"],
+])("with a gateway that works without the Internet (%s), the step is: %s", async (inside, step) => {
+    const services = [{ id: "sms:Gateway", kind: "sms", name: "Gateway", inside }] as Finding["services"];
+    const { page } = await checklist([finding("phones/offline", { services })]);
+
+    expect(page.querySelector(".remedy")?.textContent).toBe(step);
+});
+
+test("those who are missing are the people whom nothing wakes", async () => {
+    const entries = [
+        ["Anna", "no_device", ["sms"]],
+        ["Beat", "needs_internet", []],
+        ["Marc", "no_device", ["email"]],
+    ].map(([name, reason, channels]) => ({
+        user_id: `@${name}:x`,
+        display_name: name,
+        reason,
+        channels,
+        obstacles: [],
+    }));
+    unreachable.mockResolvedValue({ entries, next: null });
+    const { page, show } = await render(<UnreachablePage onlyMissed />);
+    const names = () => [...page.querySelectorAll("tbody b")].map((one) => one.textContent);
+
+    await expect.poll(names).toEqual(["Marc"]);
+    await show(<UnreachablePage onlyMissed={false} />);
+    await expect.poll(names).toEqual(["Anna", "Beat", "Marc"]);
 });

@@ -115,7 +115,7 @@ function Section({ section, item, hidden }: { section: string; item?: string; hi
         case "calls":
             return <CallsPage />;
         case "unreachable":
-            return <UnreachablePage />;
+            return <UnreachablePage onlyMissed={item === "missed"} />;
         case "storage":
             return <StoragePage />;
         case "media":

@@ -48,11 +48,19 @@ function OtherChannels({ person: { channels, obstacles } }: { person: Unreachabl
     );
 }
 
-export function UnreachablePage() {
+/** E-mail wakes nobody. */
+const isMissed = ({ reason, channels }: UnreachablePerson): boolean =>
+    reason !== "needs_internet" && channels.every((channel) => channel === "email");
+
+/** `onlyMissed` leaves out those whom a notification, a text message or a call reaches today. */
+export function UnreachablePage({ onlyMissed }: { onlyMissed: boolean }) {
     const t = useTranslation();
     const language = useLanguage();
     const { sdk } = useClient();
-    const { of, list } = usePagedList("", (_admin, from) => pushApi(sdk).unreachable(from));
+    const { of, list } = usePagedList(String(onlyMissed), async (_admin, from) => {
+        const { entries, next } = await pushApi(sdk).unreachable(from);
+        return { entries: onlyMissed ? entries.filter(isMissed) : entries, next };
+    });
     const columns: Column<UnreachablePerson>[] = [
         {
             head: t("adminPush.person"),
@@ -71,8 +79,16 @@ export function UnreachablePage() {
     ];
     const refresh = <Button onClick={() => void of.load()}>{t("adminPush.refresh")}</Button>;
     return (
-        <Page title={t("adminPush.title")} state={t("adminPush.about")} step={refresh}>
-            <List list={list} of={of} empty={<EmptyState title={t("adminPush.none")} />}>
+        <Page
+            title={t("adminPush.title")}
+            state={t(onlyMissed ? "adminPush.aboutMissed" : "adminPush.about")}
+            step={refresh}
+        >
+            <List
+                list={list}
+                of={of}
+                empty={<EmptyState title={t(onlyMissed ? "adminPush.noneMissed" : "adminPush.none")} />}
+            >
                 <Table
                     label={t("adminPush.title")}
                     rows={list.rows}

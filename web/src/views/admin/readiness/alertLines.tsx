@@ -73,7 +73,7 @@ export function alertLines(
             state: state("ringing"),
             title: t("adminReadiness.ringing", share(found.ringing)),
             text: t("adminReadiness.ringingText"),
-            step: stepLink({ page: "admin", section: "unreachable" }, "adminReadiness.seeWho"),
+            step: stepLink({ page: "admin", section: "unreachable", item: "missed" }, "adminReadiness.seeWho"),
         },
         {
             id: "senders",

@@ -6,7 +6,7 @@ import { formatCount, formatDateTime } from "../../../model/admin/format.ts";
 import { localpart } from "../../../model/names.ts";
 import { stateOf, worstState } from "../../../model/admin/readiness.ts";
 import { PersonName } from "../../parts/controls.tsx";
-import { stepLink, type LineProps } from "./Line.tsx";
+import { stepLink, type LineProps, type Step } from "./Line.tsx";
 import { CHECKS, kindOf } from "./remedies.ts";
 
 /** What the texts of lines are made from. */
@@ -89,6 +89,13 @@ function leaverLine(finding: Finding, { t, leaverNames }: Wording): Pick<LinePro
     };
 }
 
+/** Once text messages or calls work without the Internet, what people lack is a number. */
+function offlineStep({ services }: Finding): Step {
+    return services.some(({ kind, inside }) => inside && (kind === "sms" || kind === "voice"))
+        ? stepLink({ page: "admin", section: "people" }, "adminReadiness.checkNumbers")
+        : stepLink({ page: "admin", section: "channels" }, "adminReadiness.setUpChannels");
+}
+
 function lineOf(finding: Finding, wording: Wording): LineProps {
     const { t, language } = wording;
     const { id, check, values, services } = finding;
@@ -107,10 +114,7 @@ function lineOf(finding: Finding, wording: Wording): LineProps {
         time: formatDateTime(values.sent_at ?? 0, language),
         name: services[0]?.name ?? "",
     };
-    const step =
-        id === "phones/offline"
-            ? stepLink({ page: "admin", section: "channels" }, "adminReadiness.setUpChannels")
-            : undefined;
+    const step = id === "phones/offline" ? offlineStep(finding) : undefined;
     return { ...line, title: t(keys[0], words), text: t(keys[1]), step };
 }
 
