@@ -53,13 +53,13 @@ const PLACES = [
 const LANGUAGES = ["en", "fr", "de", "it"];
 /** Width, height, attributes of the page, and languages. */
 const LOOKS = [
-    ["light", 1366, 768, { theme: "light" }, LANGUAGES],
-    ["dark", 1366, 768, { theme: "dark" }, ["en"]],
+    ["light", 1280, 800, { theme: "light" }, LANGUAGES],
+    ["dark", 1280, 800, { theme: "dark" }, ["en", "fr", "de"]],
     ["contrast", 1440, 900, { theme: "light", contrast: "more" }, ["en"]],
     ["contrast-dark", 1440, 900, { theme: "dark", contrast: "more" }, ["en"]],
     ["compact", 1440, 900, { theme: "light", density: "compact" }, ["en"]],
-    ["phone", 360, 740, { theme: "light" }, LANGUAGES],
-    ["phone-dark", 360, 740, { theme: "dark" }, ["en"]],
+    ["phone", 390, 844, { theme: "light" }, LANGUAGES],
+    ["phone-dark", 390, 844, { theme: "dark" }, ["en", "fr", "de"]],
     ["tablet", 768, 1024, { theme: "light" }, ["en", "de"]],
     ["desk", 1920, 1080, { theme: "light" }, ["en"]],
     ["wall", 2560, 1440, { theme: "dark" }, ["en"]],
