@@ -1,8 +1,10 @@
 import { readFileSync } from "node:fs";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { LANGUAGES, language, t, type TranslationKey } from "../src/i18n/i18n.ts";
 import { parseTourStep, piecesOf, withoutGaps } from "../src/model/tour.ts";
-import { loadLabels } from "../src/views/tour/load.ts";
+import { loadBar } from "../src/views/tour/load.ts";
+
+vi.mock("../src/views/tour/TourBar.tsx", () => ({}));
 
 const fileOf = (path: string): string => readFileSync(new URL(`../../crates/${path}`, import.meta.url), "utf8");
 const tourIn = (code: string): string => fileOf(`demo/src/tour/${code}.toml`).replace(/^#.*/gm, "");
@@ -15,7 +17,7 @@ const PATH = /\]\((\S+?)\)/g;
 describe.each(LANGUAGES)("the demo's tour in %s", (code) => {
     test("names only labels that exist and are loaded with it", async () => {
         await language.use(code);
-        await loadLabels();
+        await loadBar();
         const keys = allOf(tourIn(code), LABEL) as TranslationKey[];
 
         expect(keys).toContain("timeline.nextMention");

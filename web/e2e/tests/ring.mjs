@@ -57,7 +57,9 @@ export const tests = {
             await lookAtBothWidths(page, "reach");
 
             await page.getByRole("button", { name: "Send a test" }).click();
+            await expect(page.getByText("The test arrives in")).toBeVisible();
             await page.waitForFunction(() => globalThis.sounding());
+            await expect(page.getByText("The test arrives in")).toHaveCount(0);
             await expect(page.locator('.rail a:has-text("Alerts") .badge')).toHaveText("1");
             await expect(page).toHaveTitle("(1) Alphorn");
             await page.click('.rail a:has-text("Chats")');

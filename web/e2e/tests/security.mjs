@@ -411,10 +411,10 @@ export const tests = {
         const fields = first.locator('.dlg input[type="password"]');
         await fields.nth(0).fill("short");
         await fields.nth(1).fill("short");
-        await first.click('.dlg footer button:has-text("Done")');
+        await first.click('.dlg footer button:has-text("Next")');
         await first.waitForSelector('.dlg [role="alert"]:has-text("at least 14")');
         for (const index of [0, 1]) await fields.nth(index).fill("lift garden seven trumpet");
-        await first.click('.dlg footer button:has-text("Done")');
+        await first.click('.dlg footer button:has-text("Next")');
         await first.waitForSelector('.toast:has-text("Passphrase saved")');
         const second = await browser.visit(server, { guide: true });
         await signIn(second, anna);

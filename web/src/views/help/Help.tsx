@@ -61,10 +61,10 @@ function Overview({ topics }: { topics: Topics }) {
                     <Printer className="i" aria-hidden="true" />
                     {t("help.sheet")}
                 </Link>
-                <Link className="btn" to={{ page: "settings", section: "notifications", item: "phone" }}>
+                <Link className="btn help-desk" to={{ page: "settings", section: "notifications", item: "phone" }}>
                     {t("shell.addPhone")}
                 </Link>
-                <Button className="help-shortcuts" onClick={() => shortcutsOpen.set(true)}>
+                <Button className="help-desk" onClick={() => shortcutsOpen.set(true)}>
                     {t("help.keys")}
                 </Button>
             </div>

@@ -3,12 +3,14 @@ import { BellRing } from "lucide-react";
 import type { ReactNode } from "react";
 import { Button } from "../../design/Button.tsx";
 import { Dialog } from "../../design/Dialog.tsx";
+import { PHONE, useMedia } from "../../design/useMedia.ts";
 import { Link } from "../Link.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { requestPermission, permission } from "./permission.ts";
 
 export function NotificationPrompt({ aside, onDone }: { aside?: ReactNode; onDone: () => void }) {
     const t = useTranslation();
+    const isPhone = useMedia(PHONE);
     const may = permission.getSnapshot();
     const ask = async (): Promise<void> => {
         await requestPermission();
@@ -50,11 +52,13 @@ export function NotificationPrompt({ aside, onDone }: { aside?: ReactNode; onDon
                           : "notifications.askHint",
                 )}
             </p>
-            <p>
-                <Link to={{ page: "settings", section: "notifications", item: "phone" }} onClick={onDone}>
-                    {t("shell.addPhone")}
-                </Link>
-            </p>
+            {!isPhone && (
+                <p>
+                    <Link to={{ page: "settings", section: "notifications", item: "phone" }} onClick={onDone}>
+                        {t("shell.addPhone")}
+                    </Link>
+                </p>
+            )}
         </Dialog>
     );
 }

@@ -14,7 +14,7 @@ import { keyGroups, RecoveryKey } from "./RecoveryKey.tsx";
 type GeneratedKey = Awaited<ReturnType<ReturnType<typeof useClient>["security"]["createRecoveryKey"]>>;
 
 interface Props {
-    /** The number of the step. */
+    /** The number of the step, if further ones follow. */
     aside?: ReactNode;
     onDone: () => void;
     /** Called when the user closes the dialog without saving a key. */
@@ -69,7 +69,7 @@ function ShownKeyDialog({ aside, onDone, onLater, onPassphrase }: Props & { onPa
                         disabled={!right || action.busy}
                         busy={action.busy}
                     >
-                        {action.busy ? t("security.keeping") : t("security.done")}
+                        {action.busy ? t("security.keeping") : t(aside ? "security.next" : "security.done")}
                     </Button>
                 </>
             }
@@ -132,7 +132,7 @@ function PassphraseDialog({ aside, onDone, onLater, onBack }: Props & { onBack: 
                         {t("security.useKey")}
                     </Button>
                     <Button variant="primary" type="submit" form={form} disabled={action.busy} busy={action.busy}>
-                        {action.busy ? t("security.keeping") : t("security.done")}
+                        {action.busy ? t("security.keeping") : t(aside ? "security.next" : "security.done")}
                     </Button>
                 </>
             }

@@ -23,6 +23,9 @@ import type { StepProps } from "./stepProps.ts";
 const STEPS = { name: NameStep, address: AddressStep, certificate: CertificateStep, administrator: AdministratorStep };
 type Step = keyof typeof STEPS;
 
+/** The address decides whether a certificate is needed. They count as one step, so that the total never changes. */
+const NUMBERS: Record<Step, number> = { name: 1, address: 2, certificate: 2, administrator: 3 };
+
 /** Which step asks for an answer that the server refuses, and what is wrong with it. */
 const REFUSALS: Record<string, [Step | null, TranslationKey]> = {
     server_name: ["name", "setup.badServerName"],
@@ -148,7 +151,7 @@ function Questions({ code, suggestions }: { code: string; suggestions: Suggestio
         error,
         errorDetail,
         busy,
-        position: { step: at + 1, steps: steps.length },
+        position: { step: NUMBERS[step], steps: NUMBERS.administrator },
         onBack: at > 0 ? () => go(steps[at - 1]!) : undefined,
         onDone: (part) => {
             const all = { ...answers, ...part };

@@ -3,11 +3,7 @@ import { language } from "../../i18n/i18n.ts";
 
 const NAMESPACES = ["admin", "alerts", "approvals", "onCall"] as const;
 
-export async function loadLabels(): Promise<void> {
-    await Promise.all(NAMESPACES.map((name) => language.loadNamespace(name)));
-}
-
 export async function loadBar() {
-    await loadLabels();
+    await Promise.all(NAMESPACES.map((name) => language.loadNamespace(name)));
     return import("./TourBar.tsx");
 }

@@ -1,5 +1,5 @@
 /** Every device, computer and number that reaches this user, with its state, and the test. */
-import type { ReactNode } from "react";
+import { useState, type ReactNode } from "react";
 import type { AlertsApi } from "../../../client/alerts/api.ts";
 import { pushApi, TEST_DELAY_SECONDS, type PushDevice } from "../../../client/notifications/pushDevices.ts";
 import { Button } from "../../../design/Button.tsx";
@@ -76,10 +76,16 @@ function TestRing({ hasDevices }: { hasDevices: boolean }) {
     const language = useLanguage();
     const { sdk } = useClient();
     const action = useAsyncAction();
+    const [underWay, setUnderWay] = useState(0);
 
+    const arrive = (): void => {
+        setUnderWay((count) => count - 1);
+        setTimeout(startSiren(false), SIREN_MS);
+    };
     const test = async (): Promise<void> => {
+        setUnderWay((count) => count + 1);
         // For five seconds after a click, browsers allow sounds that they would block for a real alert.
-        setTimeout(() => setTimeout(startSiren(false), SIREN_MS), TEST_DELAY_SECONDS * 1_000);
+        setTimeout(arrive, TEST_DELAY_SECONDS * 1_000);
         await pushApi(sdk).test(language);
     };
     const sent = t(hasDevices ? "notifications.testSent" : "notifications.testSentHere", {
@@ -91,7 +97,7 @@ function TestRing({ hasDevices }: { hasDevices: boolean }) {
                 <Button variant="primary" disabled={action.busy} onClick={() => void action.run(test, sent)}>
                     {t("notifications.test")}
                 </Button>
-                <span role="status">{action.done}</span>
+                <span role="status">{underWay > 0 && action.done}</span>
             </div>
             <p className="hint">{t("notifications.testHint")}</p>
             <ErrorLine error={action.error} />
