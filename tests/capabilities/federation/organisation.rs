@@ -241,7 +241,8 @@ async fn people_who_were_released_during_a_cut_are_called_back_and_a_silent_aler
     let sender = &group.officers[CLINIC];
     let own = nurse(&group.sites[CLINIC], 1).await;
     nurse(&group.sites[HOSPITAL], 2).await;
-    wait_for_copy(sender, "/readiness/people", json!(2)).await;
+    // A copy can count the nurse before she has her department and her number.
+    wait_for_copy(sender, "/readiness/ringing", json!(2)).await;
     group.sites.cut(HOSPITAL, CLINIC);
 
     let mut call = plan_for(
