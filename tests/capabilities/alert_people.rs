@@ -49,7 +49,7 @@ fn numbers(providers: &Providers, text: &str) -> Vec<String> {
 }
 
 /// Waits for the answer link of a nurse, and returns its path.
-async fn link_of(providers: &Providers, index: usize) -> String {
+pub(crate) async fn link_of(providers: &Providers, index: usize) -> String {
     let find = || providers.sms.messages("/_alphorn/a/").into_iter().find(|sms| sms.to == number(index));
     until("a link", async || find().is_some()).await;
     find().unwrap().text.split_once("https://chat.example.org").unwrap().1.to_owned()
@@ -60,11 +60,11 @@ fn text_of(response: &Response) -> String {
 }
 
 /// The form that a person submits after reading the page of a link.
-async fn filled_form(server: &Server, link: &str, choice: u8) -> String {
+pub(crate) async fn filled_form(server: &Server, link: &str, choice: u8) -> String {
     format!("choice={choice}&digits={}", &text_of(&server.get(link).await).split_once("<b>").unwrap().1[..2])
 }
 
-async fn submit(server: &Server, link: &str, form: &str) -> Response {
+pub(crate) async fn submit(server: &Server, link: &str, form: &str) -> Response {
     let headers = [("content-type", "application/x-www-form-urlencoded")];
     server.client().send(Method::POST, link, None, &headers, form.to_owned().into()).await.unwrap()
 }

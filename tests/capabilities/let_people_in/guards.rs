@@ -1,11 +1,12 @@
 //! Whom a link does not let in, and what does not spend it.
 
 use alphorn_tests::User;
-use alphorn_tests::alerts::number;
+use alphorn_tests::alerts::{number, officer, plan, raise};
 use serde_json::json;
 
-use super::{DAY, Ward};
+use super::{DAY, Ward, code_in};
 use crate::admin_api::ADMIN;
+use crate::alert_people::{filled_form, link_of, submit};
 
 #[tokio::test]
 async fn who_becomes_an_administrator_or_leaves_after_the_sending_is_refused() {
@@ -69,6 +70,29 @@ async fn neither_fetching_a_link_nor_a_forbidden_network_spends_it() {
     assert_eq!(ward.refusal(&code, "anna").await, "network");
 
     ward.change_member(&indoors, "remove", "anna").await;
+    ward.enter(&code, "anna").await.expect_ok();
+}
+
+#[tokio::test]
+async fn the_answer_link_of_an_alert_takes_an_answer_and_admits_nobody() {
+    let ward = Ward::start(&[("anna", Some(1))]).await;
+    ward.open().await;
+    let code = ward.wait_for_code(1, 1).await;
+
+    let mut outage = plan("IT outage");
+    outage["steps"][0]["audience"] = json!([{ "kind": "person", "id": ward.user_id("anna") }]);
+    raise(&officer(&ward.server).await, outage).await;
+    let link = link_of(&ward.providers, 1).await;
+    assert_eq!(ward.refusal(&code_in(&link), "anna").await, "invalid_link");
+
+    let form = filled_form(&ward.server, &link, 1).await;
+    for page in [ward.server.get(&link).await, submit(&ward.server, &link, &form).await] {
+        let text = String::from_utf8_lossy(&page.bytes);
+        assert!(text.contains("IT outage") && !text.contains("/enter/") && !text.contains(&code), "{text}");
+        assert!(!page.headers.contains_key("set-cookie"));
+    }
+
+    // Her own link would be refused if the account had a device.
     ward.enter(&code, "anna").await.expect_ok();
 }
 
