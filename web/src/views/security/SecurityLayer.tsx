@@ -146,9 +146,10 @@ function useReminder(view: SecurityView, locks: LockView, open: boolean): void {
     const t = useTranslation();
     const client = useClient();
     const until = useStore(postponedUntil);
-    // Somebody who was let in during an outage has work to do first.
+    // Somebody who was let in during an outage has work to do first, and her directory may be unable to check a password.
     const due = reminderOf(view, locks);
-    const reminder = due === "key" && client.session.isEntry ? "guide" : due;
+    const lacksRecovery = view.state === "no-recovery" && (due === "key" || due === "enter-password");
+    const reminder = lacksRecovery && client.session.isEntry ? "guide" : due;
     useEffect(() => {
         if (open || Date.now() < until || !reminder) return;
         const { Icon, text, label } = REMINDERS[reminder];
@@ -163,12 +164,12 @@ function useReminder(view: SecurityView, locks: LockView, open: boolean): void {
             icon: <Icon className="i" aria-hidden="true" />,
             text: t(text),
             action: (
-                <>
+                <span className="row">
                     <Button variant="plain" onClick={postponeReminder}>
                         {t("security.tomorrow")}
                     </Button>
                     <Button onClick={act}>{t(label)}</Button>
-                </>
+                </span>
             ),
         });
         return () => banner.set(null);
