@@ -14,11 +14,17 @@ from testbed.client import ADMIN, ALERTS, CLIENT, Client
 from testbed.processes import end_of, is_listening, kill
 from testbed.report import passed
 from testbed.servers import Server
+from ward import Ward
 
 PEOPLE = 300
 ENTRY_SECONDS_MAX = 300
-DAY_S = 86_400
+# A number is trusted after seven days.
+ELAPSED_S = 8 * 86_400
 LDAPS_PORT = 636
+ACTIONS_MAX = 4
+
+# This nurse uses a browser, and the others make the request of its page.
+IN_BROWSER = 0
 
 SETTINGS = f"""
 server_name = "example.test"
@@ -59,7 +65,7 @@ def fill(domain):
 
 def import_people(domain):
     directory = 'group_filter = "(&(objectClass=group)(cn=Chat *))"\nprofile.private_mobile = "homePhone"\n'
-    server = Server(FOLDER, settings=SETTINGS + domain.settings() + directory).use_moving_clock().start().sign_in("root")
+    server = Server(FOLDER, settings=SETTINGS + domain.settings() + directory).start().sign_in("root")
     server.output("alert", "roles", "root", "--sender", "critical")
 
     def sizes():
@@ -69,13 +75,19 @@ def import_people(domain):
     return server
 
 
+def newest_link(kannel, index):
+    links = re.findall(r"http://\S+/#/enter/\w{20}", kannel.text_at(number(index)))
+    return links[-1] if links else None
+
+
 def enter(server, kannel, index):
     """Returns the session, or None unless the newest link on this phone works."""
-    codes = re.findall(r"/#/enter/(\w{20})", kannel.text_at(number(index)))
-    if not codes:
+    link = newest_link(kannel, index)
+    if not link:
         return None
 
-    response = Client(server.url).request("POST", f"{ALERTS}/entry/session", {"code": codes[-1], "name": f"nurse{index}"})
+    body = {"code": link.rpartition("/")[2], "name": f"nurse{index}"}
+    response = Client(server.url).request("POST", f"{ALERTS}/entry/session", body)
     return response.json() if response.status == 200 else None
 
 
@@ -89,9 +101,7 @@ def seconds_for_alert(server, kannel, index):
     return time.monotonic() - started
 
 
-def let_in(server, kannel):
-    group = server.call("GET", f"{ADMIN}/groups")["entries"][0]["group_id"]
-    started = time.monotonic()
+def open_and_crash(server, kannel, group):
     server.call("PUT", f"{ALERTS}/entry", {"groups": [group], "hours": 4, "wifi": "Staff"})
 
     until("the first messages", lambda: programs.log("phones").count("/#/enter/") >= 10)
@@ -100,16 +110,37 @@ def let_in(server, kannel):
     server.start()
     passed(f"an alert's text message arrives meanwhile, in {seconds_for_alert(server, kannel, 99):.1f} s")
 
+
+def let_others_in(server, kannel):
+    others = set(range(PEOPLE)) - {IN_BROWSER}
     sessions = {}
+    durations = []
 
     def are_all_in():
-        for index in set(range(PEOPLE)) - set(sessions):
+        for index in others - set(sessions):
+            started = time.monotonic()
             if session := enter(server, kannel, index):
                 sessions[index] = session
-        return len(sessions) == PEOPLE
+                durations.append(time.monotonic() - started)
+        return set(sessions) == others
 
     until("everybody is in", are_all_in, seconds=ENTRY_SECONDS_MAX)
-    passed(f"{PEOPLE} people are in after {time.monotonic() - started:.0f} s, although the server was killed")
+    passed(f"the slowest of {len(others)} entries takes {max(durations) * 1000:.0f} ms")
+    return sessions
+
+
+def let_in(server, kannel, group, ward):
+    started = time.monotonic()
+    open_and_crash(server, kannel, group)
+    sessions = let_others_in(server, kannel)
+
+    actions = ward.welcome(newest_link(kannel, IN_BROWSER), f"nurse{IN_BROWSER}")
+    assert len(actions) <= ACTIONS_MAX, actions
+    passed(f"Chromium reads the ward's earlier message after {len(actions)} actions: {', '.join(actions)}")
+
+    seconds = time.monotonic() - started
+    assert seconds <= ENTRY_SECONDS_MAX, seconds
+    passed(f"{PEOPLE} people are in after {seconds:.0f} s, although the server was killed")
     return sessions
 
 
@@ -122,14 +153,22 @@ def main():
 
     kill(domain.process)
     until("the directory is down", lambda: not is_listening(LDAPS_PORT))
-    server.advance(8 * DAY_S, settle=False)
+    server.stop()
+    server.prefix = ["faketime", "-m", "--exclude-monotonic", "-f", f"+{ELAPSED_S}"]
+    server.start()
     assert server.call("GET", f"{ALERTS}/readiness")["could_be_let_in"] == PEOPLE
 
-    sessions = let_in(server, kannel)
+    group = server.call("GET", f"{ADMIN}/groups")["entries"][0]["group_id"]
+    ward = Ward(server, group, PEOPLE + 2, ELAPSED_S)
+    sessions = let_in(server, kannel, group, ward)
+    ward.read_reply(f"@nurse{IN_BROWSER}:example.test")
+    passed("matrix-nio decrypts her reply")
+
     for index, session in sessions.items():
         nurse = Client(server.url, session["access_token"])
         assert nurse.call("GET", f"{CLIENT}/account/whoami")["user_id"] == f"@nurse{index}:example.test"
-    assert enter(server, kannel, 0) is None
+    assert enter(server, kannel, IN_BROWSER) is None
+    assert enter(server, kannel, min(sessions)) is None
     assert kannel.text_at(number(PEOPLE)) == ""
     assert "/#/enter/" not in programs.log("alphorn")
     passed("each link signs in its owner once, and a shared number gets none")
