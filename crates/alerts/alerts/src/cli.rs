@@ -121,7 +121,8 @@ async fn country_code(config: &Config) -> anyhow::Result<Option<u16>> {
 
     let folder = config.data_dir.clone();
     let ask = move || client::ask_server(&folder, COUNTRY_PATH, &());
-    Ok(serde_json::from_value(tokio::task::spawn_blocking(ask).await??)?)
+    // A server of version 1.1 has neither this path nor a saved country.
+    Ok(tokio::task::spawn_blocking(ask).await?.ok().and_then(|code| serde_json::from_value(code).ok()))
 }
 
 async fn test_call(config: &Config, output: Output, to: &str) -> anyhow::Result<()> {
