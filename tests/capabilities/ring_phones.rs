@@ -383,8 +383,9 @@ async fn administrators_can_forbid_other_apps_and_see_who_cannot_be_reached() {
         .as_array()
         .unwrap()
         .iter()
-        .map(|one| json!([one["user_id"], one["reason"]]))
+        .map(|one| json!([one["user_id"], one["reason"], one["rings"]]))
         .collect();
-    let expected = [(alice, "no_device"), (carol, "disconnected"), (dora, "needs_internet")];
-    assert_eq!(reasons, expected.map(|(user, reason)| json!([user.user_id, reason])));
+    let expected =
+        [(alice, "no_device", false), (carol, "disconnected", true), (dora, "needs_internet", true)];
+    assert_eq!(reasons, expected.map(|(user, reason, rings)| json!([user.user_id, reason, rings])));
 }

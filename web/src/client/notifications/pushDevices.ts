@@ -25,6 +25,7 @@ export interface UnreachablePerson {
     user_id: string;
     display_name: string | null;
     reason: "no_device" | "disconnected" | "needs_internet" | "session_ended" | "gateway_failing";
+    rings: boolean;
     channels: Channel[];
     obstacles: {
         channel: Channel;

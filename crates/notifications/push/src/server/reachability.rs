@@ -107,6 +107,8 @@ struct Person {
     user_id: String,
     display_name: Option<String>,
     reason: Reason,
+    /// Whether "Are we ready?" counts on a device or a desktop program of the person to ring.
+    rings: bool,
     /// The other channels by which alerts reach the person.
     channels: Vec<Channel>,
     /// Why the remaining ones do not.
@@ -182,6 +184,7 @@ pub(crate) async fn unreachable(server: &PushServer, from: String) -> Result<Unr
             user_id,
             display_name,
             reason,
+            rings: chat.is_none(),
             connected_at: status.connected_ms,
         })
     };

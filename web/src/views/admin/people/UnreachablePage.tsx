@@ -49,8 +49,8 @@ function OtherChannels({ person: { channels, obstacles } }: { person: Unreachabl
 }
 
 /** E-mail wakes nobody. */
-const isMissed = ({ reason, channels }: UnreachablePerson): boolean =>
-    reason !== "needs_internet" && channels.every((channel) => channel === "email");
+const isMissed = ({ rings, channels }: UnreachablePerson): boolean =>
+    !rings && channels.every((channel) => channel === "email");
 
 /** `onlyMissed` leaves out those whom a notification, a text message or a call reaches today. */
 export function UnreachablePage({ onlyMissed }: { onlyMissed: boolean }) {
