@@ -13,6 +13,9 @@ test("an empty field keeps the saved headers of a gateway, unless they are to be
 test("a test number has to be an allowed one, however it is written", () => {
     for (const number of ["079 555 01 02", "+41 (0)79 555 01 02", "0041795550102", "41795550102", "06 12 34 56 78"])
         expect(checkTestNumber(number, "+41 7, +336")).toBeUndefined();
+    expect(checkTestNumber("+41 079 555 01 02", "+417")).toBeUndefined();
+    expect(checkTestNumber("011 41 79 555 01 02", "+1, +417")).toBeUndefined();
+    expect(checkTestNumber("06 20 555 0102", "+3620")).toBeUndefined();
 
     for (const number of ["044 555 01 02", "+49 170 5550102"])
         expect(checkTestNumber(number, "+417")).toBe("adminProviders.numberNotAllowed");

@@ -127,6 +127,7 @@ export function TextField({ label, problem, onChange, ...field }: TextFieldProps
         <Field
             label={t(label)}
             autoComplete="off"
+            autoCapitalize="none"
             spellCheck={false}
             ref={(input) => input?.setCustomValidity(wrong || "")}
             error={isRefused && message ? t(message, PLACEHOLDERS) : null}

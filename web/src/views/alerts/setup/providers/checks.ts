@@ -8,6 +8,9 @@ const HOST = /^([\w.-]+|[\da-f]*:[\da-f]*:[\da-f:.]*)$/i;
 const URL_START = /^https?:\/\/[^\s/?#@]+([/?#]|$)/;
 const COUNTRY_CODE = /^\+([17]|2[07]|3[0-469]|4[013-9]|5[1-8]|6[0-6]|8[1246]|9[0-58]|\d{3})/;
 const DIGITS_MIN = 7;
+const TRUNK_PREFIX = /^[08]/;
+/** That of Hungary. */
+const LONG_TRUNK_PREFIX = /^06/;
 
 const unless = (isRight: boolean, message: TranslationKey): Problem => (isRight ? undefined : message);
 const prefixesIn = (text: string): string[] => splitList(text.replace(/\s/g, ""));
@@ -33,9 +36,10 @@ export function checkTestNumber(text: string, allowed: string): Problem {
 
     const fits = (prefix: string): boolean => {
         const country = COUNTRY_CODE.exec(prefix)?.[0] ?? prefix;
+        const national = [number, number.replace(TRUNK_PREFIX, ""), number.replace(LONG_TRUNK_PREFIX, "")];
         const readings = number.startsWith("+")
-            ? [number]
-            : [`+${number}`, country + number, country + number.replace(/^0/, "")];
+            ? [number, number.replace(`${country}0`, country)]
+            : [`+${number}`, `+${number.replace(/^011/, "")}`, ...national.map((digits) => country + digits)];
         return readings.some((reading) => reading.startsWith(prefix));
     };
     return unless(prefixesIn(allowed).some(fits), "adminProviders.numberNotAllowed");
