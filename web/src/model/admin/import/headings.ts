@@ -57,7 +57,7 @@ const HEADINGS: Record<ColumnField, string> = {
         buro bureau ufficio`,
     mobile: "mobile mobilephone mobiltelefon mobil natel handy portable telephonemobile cellulare",
     privateMobile: `privatemobile personalmobile mobileprivate privatesmobiltelefon mobiltelefonprivat mobilprivat handyprivat
-        natelprivat portableprive mobileprive natelprive cellulareprivato`,
+        privateshandy natelprivat portableprive mobileprive natelprive cellulareprivato`,
     phone: `businessphone officephone workphone telefongeschaftlich telephonebureau telephoneprofessionnel
         telefonoufficio telephonenumber phonenumber phone telephone telefon telefonnummer numerodetelephone telefono
         numeroditelefono tel businessphones festnetz rufnummer`,

@@ -1,6 +1,5 @@
 /** "How I am reached": what reaches this user comes first, and what is rarely changed is folded. */
 import { useEffect, useRef, useState, type ReactNode } from "react";
-import { PHONE, useMedia } from "../../../design/useMedia.ts";
 import { useStore } from "../../../design/useStore.ts";
 import { isQuiet } from "../../../model/notifications.ts";
 import { useClient } from "../../ClientContext.ts";
@@ -21,7 +20,6 @@ export default function ReachSection({ item }: { item?: string }) {
 
 function Reach({ addsPhone }: { addsPhone: boolean }) {
     const t = useTranslation();
-    const isPhone = useMedia(PHONE);
     const contact = useAddresses().value?.contact;
     const { quiet } = useStore(useClient().notificationSettings);
 
@@ -31,7 +29,7 @@ function Reach({ addsPhone }: { addsPhone: boolean }) {
             {contact && <MobileNumber key={contact.mobile} stored={contact.mobile ?? ""} />}
             <ThisBrowser />
             <div>
-                <Fold title={t(isPhone ? "ringing.addApp" : "shell.addPhone")} isWanted={addsPhone}>
+                <Fold title={t("shell.addPhone")} isWanted={addsPhone}>
                     <AddPhone />
                 </Fold>
                 <Fold title={t("notifications.makeRing")}>
