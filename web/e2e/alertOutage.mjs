@@ -40,7 +40,7 @@ export async function alertWithoutMajority({ cluster, browser }) {
     await button(desk, "Hold to alert").click({ trial: true });
     await look(desk, "outage-compose");
     await desk.mouse.down();
-    await desk.getByText("Sent without the other").waitFor();
+    await desk.getByText("Sent while other servers were unreachable").waitFor();
     const sentAt = Date.now();
     await desk.mouse.up();
     await phone.getByRole("alertdialog", { name: "Fire on ward 4" }).waitFor();

@@ -111,6 +111,8 @@ export class Cluster {
     /** Restores all nodes after a test. */
     async recover() {
         for (const node of this.nodes) await node.recover();
+        // Otherwise a test that has failed with a frozen log makes all later ones fail.
+        await until("the log is back", async () => (await fetch(`${this.node(0).direct}/ready`)).ok);
     }
 
     async stop() {
