@@ -135,13 +135,15 @@ test.each([
 
 test("those who are missing are the people whom nothing wakes", async () => {
     const entries = [
-        ["Anna", "no_device", ["sms"]],
-        ["Beat", "needs_internet", []],
-        ["Marc", "no_device", ["email"]],
-    ].map(([name, reason, channels]) => ({
+        ["Anna", "no_device", false, ["sms"]],
+        // He has the desktop program.
+        ["Beat", "no_device", true, []],
+        ["Marc", "no_device", false, ["email"]],
+    ].map(([name, reason, rings, channels]) => ({
         user_id: `@${name}:x`,
         display_name: name,
         reason,
+        rings,
         channels,
         obstacles: [],
     }));
