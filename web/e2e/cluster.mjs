@@ -57,7 +57,17 @@ export class Cluster {
         for (const { front } of cluster.nodes) if (front) front.policy = policy(addresses);
         cluster.addresses = addresses;
         cluster.home = cluster.nodes.slice(0, cluster.nodes.length - standby);
+        if (!publicUrl) await until("the nodes know each other", () => cluster.#arePoliciesComplete());
         return cluster;
+    }
+
+    /** A page can reach only the nodes that its own one had heard of when it delivered the page. */
+    async #arePoliciesComplete() {
+        for (const { direct } of this.home.filter(({ front }) => !front)) {
+            const named = (await fetch(direct)).headers.get("content-security-policy");
+            if (!this.home.every((node) => named.includes(node.direct))) return false;
+        }
+        return true;
     }
 
     /** Disconnects the two sites. */

@@ -99,7 +99,9 @@ export const tests = {
         const notice = phone.locator('.slot section:has-text("Sign-in at a shared computer")');
         const knownComputers = async () => (await vaultEntries(phone)).includes("usual-computers");
 
+        // If the phone were asked before the computer has unlocked itself, it would offer its keys in a dialog.
         const desk = await arrive(world, anna, { shared: true });
+        await settled(server, desk);
         await notice.getByRole("button", { name: "That was me" }).click();
         await until("the phone knows the computer", knownComputers);
         await signOut(desk);
@@ -108,6 +110,7 @@ export const tests = {
         await signIn(desk, anna);
         await settled(server, desk);
         const elsewhere = await arrive(world, anna, { shared: true });
+        await settled(server, elsewhere);
         await notice.getByRole("button", { name: "That was me" }).click();
         await settled(server, phone);
         await expect(phone.locator(".slot section")).toHaveCount(0);
