@@ -134,5 +134,9 @@ test("on one line, users are shown by name, and spoilers are hidden", () => {
         "Ask Anna Meier today",
     );
     expect(singleLine("see [this](https://example.org)", null)).toBe("see [this](https://example.org)");
+    expect(singleLine("**Now**: `beds/today`", "<strong>Now</strong>: <code>beds/today</code>")).toBe(
+        "Now: beds/today",
+    );
+    expect(singleLine("2 ** 3 ** 4", "2 ** 3 ** 4")).toBe("2 ** 3 ** 4");
     expect(singleLine("He dies soon", 'He <span data-mx-spoiler="end">dies</span> soon')).toBe("He ▒▒▒ soon");
 });

@@ -11,15 +11,15 @@ export function withoutTextTricks(text: string): string {
 
 const LINE_SOURCE_MAX = 5000;
 
-/** A text on one line. Links to users become their names, and spoilers stay hidden. */
+/** A text on one line. Links to users become their names, spoilers stay hidden, and bold and code lose their marks. */
 export function singleLine(body: string, html: unknown): string {
     let line = body
         .slice(0, LINE_SOURCE_MAX)
         .replace(/\[([^\]\n]{1,80})\]\(https:\/\/matrix\.to\/#\/[^)\s]{1,300}\)/g, "$1");
-    if (typeof html !== "string" || !html.includes("data-mx-spoiler")) return line;
+    if (typeof html !== "string") return line;
     for (const [, inner] of html.slice(0, LINE_SOURCE_MAX).matchAll(/<span[^>]*\sdata-mx-spoiler\b[^>]*>([^<]*)/g))
         if (inner) line = line.replaceAll(inner, "▒▒▒");
-    return line;
+    return line.replace(/(\*\*|`)([^*`\s][^*`\n]*)\1/g, "$2");
 }
 
 export type DeliveryState = "sending" | "waiting" | "sent" | "read" | "refused";
