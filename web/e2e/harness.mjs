@@ -285,6 +285,7 @@ export class Server {
             identifier,
             password: await proofFor(this.api, password, name),
             device_id: device,
+            initial_device_display_name: device,
         });
         return (method, path, body) => call(method, path, body, token);
     }

@@ -101,7 +101,7 @@ function Row({
             <MonitorSmartphone className="i l dim" aria-hidden="true" />
             <div className="grow">
                 <div className="row wrap">
-                    <Name of={device.name} className="b" />
+                    <Name of={device.name === device.id ? t("settings.unnamedDevice") : device.name} className="b" />
                     {device.isCurrent && <span className="tag ok">{t("security.thisDevice")}</span>}
                     {device.isShared && <span className="tag">{t("security.sharedDevice")}</span>}
                     {device.verified === false && <span className="tag urgent">{t("settings.notConfirmed")}</span>}

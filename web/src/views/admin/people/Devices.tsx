@@ -38,7 +38,7 @@ export function Devices({ details, onAct }: { details: PersonDetails; onAct: (ac
             <h4>{t("adminPeople.devices")}</h4>
             {details.devices.length === 0 && <p className="sm muted">{t("adminPeople.noDevices")}</p>}
             {details.devices.map((device) => {
-                const name = cleanName(device.display_name, device.device_id);
+                const name = cleanName(device.display_name, t("adminPeople.unnamedDevice"));
                 const doubtful = confirmed !== null && device.has_keys && !confirmed.has(device.device_id);
                 return (
                     <div key={device.device_id} className="card row device">
