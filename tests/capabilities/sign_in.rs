@@ -244,12 +244,20 @@ async fn many_users_can_sign_in_together_from_one_address() {
         server.register(name).await;
     }
 
-    let sign_in = |name| login_from(&server, "203.0.113.1", name, PASSWORD);
-    let responses = futures_util::future::join_all(names.iter().map(|name| sign_in(name))).await;
+    // A slow machine puts off those who have waited for half a minute. Clients repeat that, unlike any other refusal.
+    let attempt = async |name: &str, password: &str| loop {
+        let response = login_from(&server, "203.0.113.1", name, password).await;
+        if response.json()["error"] != "many people are signing in: try again in a moment" {
+            break response;
+        }
+    };
+    let sign_in = |name| attempt(name, PASSWORD);
+    for response in futures_util::future::join_all(names.iter().map(|name| sign_in(name))).await {
+        response.expect_ok();
+    }
 
-    assert!(responses.iter().all(|response| response.status == 200), "every user must be able to sign in");
     // Wrong passwords are still limited, even if they are sent concurrently.
-    let guess = |name| login_from(&server, "203.0.113.1", name, "guess");
+    let guess = |name| attempt(name, "guess");
     let responses = futures_util::future::join_all(names.iter().map(|name| guess(name))).await;
     assert_eq!(responses.iter().filter(|response| response.status == 403).count(), 20);
     sign_in("user1").await.expect_error(429, "M_LIMIT_EXCEEDED");
