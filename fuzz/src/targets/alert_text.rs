@@ -25,8 +25,11 @@ fn run(input: &[u8]) -> String {
     }
     assert_eq!(LinkKey::new(&[7; 64]).verify(&text), None, "a forged link is accepted");
     assert_eq!(fill_blanks(&text, |name| Some(format!("{{{name}}}"))), text);
-    let envelope = Envelope { text, ..Envelope::default() };
-    let body = BodyFormat::Json.render(r#""{text}""#, &envelope);
-    assert_eq!(serde_json::from_str(&body).ok(), Some(envelope.text));
+
+    // Only the apostrophes and spaces that the GSM alphabet lacks are changed.
+    let expected = text.replace(['’', '‘'], "'").replace(['\u{a0}', '\u{202f}'], " ");
+    let body = BodyFormat::Json.render(r#""{text}""#, &Envelope { text, ..Envelope::default() });
+    assert_eq!(serde_json::from_str(&body).ok(), Some(expected));
+
     format!("choice {choice:?}, number {}", number.is_some())
 }
