@@ -244,12 +244,12 @@ async fn many_users_can_sign_in_together_from_one_address() {
         server.register(name).await;
     }
 
-    // A slow machine puts off those who have waited for half a minute. Clients repeat that, unlike any other refusal.
-    let attempt = async |name: &str, password: &str| loop {
-        let response = login_from(&server, "203.0.113.1", name, password).await;
-        if response.json()["error"] != "many people are signing in: try again in a moment" {
-            break response;
-        }
+    // A slow machine puts off those who have waited for half a minute. That is no lockout, so they try once more.
+    let attempt = async |name: &str, password: &str| {
+        let send = || login_from(&server, "203.0.113.1", name, password);
+        let response = send().await;
+        let is_put_off = response.json()["error"] == "many people are signing in: try again in a moment";
+        if is_put_off { send().await } else { response }
     };
     let sign_in = |name| attempt(name, PASSWORD);
     for response in futures_util::future::join_all(names.iter().map(|name| sign_in(name))).await {
