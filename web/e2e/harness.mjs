@@ -525,6 +525,15 @@ export async function offlineReady(...pages) {
         await until("the client is stored", () => page.evaluate(() => navigator.serviceWorker.controller !== null));
 }
 
+/** Holds these requests back until the result is called. */
+export async function hold(page, pattern) {
+    let release;
+    const released = new Promise((resolve) => (release = resolve));
+    await page.route(pattern, (route) => released.then(() => route.continue()));
+
+    return release;
+}
+
 /** Sends a message in the open room, and waits until it is shown. */
 export async function say(page, text) {
     await page.fill(".cmp textarea", text);

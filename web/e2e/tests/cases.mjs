@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { inOrganisation, program, say, signIn, until } from "../harness.mjs";
+import { hold, inOrganisation, program, say, signIn, until } from "../harness.mjs";
 import { lookAtBothWidths } from "../look.mjs";
 import { accessible } from "./accessibility.mjs";
 import { setUpArchive } from "./archive.mjs";
@@ -70,19 +70,25 @@ async function scene({ server, browser }) {
         const person = await server.person(name, { shown });
         await command("role", "set", name, role);
         const page = await browser.visit({ url: server.url + path }, { width: 1280, height: 800 });
-        await signIn(page, person);
-        return page;
+        const publishKeys = await hold(page, "**/keys/signatures/upload");
+        await Promise.all([page.waitForRequest("**/keys/signatures/upload"), signIn(page, person)]);
+        return { page, publishKeys };
     };
-    const rita = await start("rita", "Rita Keller", "--reviewer", "/");
+    const { page: rita, publishKeys } = await start("rita", "Rita Keller", "--reviewer", "/");
+    publishKeys();
     await writeMessages(rita, command);
     await request(rita);
     for (const [name, shown, role, state] of [
         ["remo", "Remo Caduff", "--records-manager", "Approvals: 1 of 2"],
         ["rosa", "Rosa Bianchi", "--reviewer", "Approved"],
     ]) {
-        const page = await start(name, shown, role, "/records/cases");
+        const { page, publishKeys } = await start(name, shown, role, "/records/cases");
         await press(page, "Approve");
         await inspect(page, "approve");
+
+        // The server would refuse a signature until it has the keys of this first sign-in.
+        assert.ok(await page.getByRole("button", { name: "Sign and approve" }).isDisabled());
+        publishKeys();
         await submit(page, "Sign and approve");
         await page.getByText(state, { exact: true }).waitFor();
     }

@@ -1,22 +1,13 @@
 // A large encrypted room, and a server that is too busy.
 import assert from "node:assert/strict";
 import { everybody, gather } from "../crowd.mjs";
-import { signIn, until } from "../harness.mjs";
+import { hold, signIn, until } from "../harness.mjs";
 import { look } from "../look.mjs";
 import { arrive, computer, ENCRYPTION, once, openRoom, reads, ward, write } from "../shifts.mjs";
 
 /** More than a sync response has room for. */
 const CROWD = 230;
 const SIGN_IN_REQUESTS_MAX = 30;
-
-/** Holds these requests back until the result is called. */
-async function hold(page, pattern) {
-    let release;
-    const released = new Promise((resolve) => (release = resolve));
-    await page.route(pattern, (route) => released.then(() => route.continue()));
-
-    return release;
-}
 
 async function largeRoom(world, rotation = {}) {
     const { server } = world;

@@ -35,13 +35,16 @@ export function useRequest(id: string, expected: boolean): ServerData<RequestVie
     return resource;
 }
 
-/** The identity key that this device holds: false if it is not verified, null while that is unknown. */
+/**
+ * The identity key that this device holds: false if it is not verified, null while that is unknown. A new key counts only
+ * once the server has it, which refuses its signatures until then.
+ */
 export function useOwnKey(): string | false | null {
+    const { security } = useClient();
     const approvals = useApprovals();
-    return useServerData(
-        alertsApiOf,
-        ["own key"],
-        async () => (await approvals.ownKey()) ?? (false as const),
-        OWN_KEY_REFRESH_MS,
-    ).value;
+    const load = async (): Promise<string | false> => {
+        await security.settled();
+        return (await approvals.ownKey()) ?? false;
+    };
+    return useServerData(alertsApiOf, ["own key"], load, OWN_KEY_REFRESH_MS).value;
 }
