@@ -87,6 +87,7 @@ async function scene({ server, browser }) {
         await inspect(page, "approve");
 
         // The server would refuse a signature until it has the keys of this first sign-in.
+        await see(page, "Checking the keys of this device");
         assert.ok(await page.getByRole("button", { name: "Sign and approve" }).isDisabled());
         publishKeys();
         await submit(page, "Sign and approve");

@@ -143,11 +143,6 @@ export class Security extends Store<SecurityView> {
         return this.#update();
     }
 
-    /** Waits for what is under way. A new identity is on this device before the server has it. */
-    settled(): Promise<void> {
-        return this.#updates;
-    }
-
     /** Call this after the first sync response. */
     onFirstSync(): void {
         this.#scheduleUpdate();

@@ -8,10 +8,11 @@ import { formatRoute, type Route } from "../../model/route.ts";
 import { useAlertAction } from "../data/useAlerts.ts";
 import { useClient } from "../ClientContext.ts";
 import { checkContent } from "../contentChecks/gate.ts";
-import { ErrorLine, ErrorText } from "../ErrorLine.tsx";
+import { ErrorText } from "../ErrorLine.tsx";
 import { router } from "../router.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { PeopleField } from "./forms.tsx";
+import { SigningObstacle } from "./parts.tsx";
 import { useApprovals, useOwnKey } from "./useApprovals.ts";
 
 interface EverydayFormProps {
@@ -68,7 +69,7 @@ export function EverydayForm({ title, text, room, children }: EverydayFormProps)
             </p>
             {withoutKey && <ErrorText text={t("approvals.noKey", { people: withoutKey })} />}
             {action.error && <ErrorText text={action.error} />}
-            {ownKey === false && <ErrorLine error="approvals.unverified" />}
+            <SigningObstacle ownKey={ownKey} />
             <div>
                 <Button
                     variant="primary"

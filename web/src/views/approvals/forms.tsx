@@ -4,9 +4,8 @@ import type { ComponentProps } from "react";
 import { IconButton } from "../../design/Button.tsx";
 import { Page as Frame } from "../parts/Page.tsx";
 import { FormDialog, PersonButton } from "../parts/controls.tsx";
-import { ErrorLine } from "../ErrorLine.tsx";
 import { useTranslation } from "../useTranslation.ts";
-import { Signer } from "./parts.tsx";
+import { Signer, SigningObstacle } from "./parts.tsx";
 import { useOwnKey } from "./useApprovals.ts";
 
 export function Page(props: ComponentProps<typeof Frame>) {
@@ -19,7 +18,7 @@ export function SignDialog({ children, disabled, ...props }: ComponentProps<type
     return (
         <FormDialog {...props} disabled={disabled || !key}>
             {children}
-            {key === false && <ErrorLine error="approvals.unverified" />}
+            <SigningObstacle ownKey={key} />
         </FormDialog>
     );
 }

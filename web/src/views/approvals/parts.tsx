@@ -2,8 +2,10 @@
 import type { RequestText } from "../../client/approvals/approvals.ts";
 import { isEveryday, type ApprovalRequest, type Schemas } from "../../client/approvals/statements.ts";
 import { Name } from "../../design/Name.tsx";
+import { useStore } from "../../design/useStore.ts";
 import type { TranslationKey } from "../../i18n/i18n.ts";
 import { PersonName } from "../parts/controls.tsx";
+import { useClient } from "../ClientContext.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import "./approvals.css";
@@ -86,4 +88,13 @@ export function ChangedKeys({ document }: { document?: Schemas["SignedDocument"]
 export function PolicyName({ id, name, className }: { id: string; name: string; className?: string }) {
     const t = useTranslation();
     return <Name of={isEveryday(id) ? t("approvals.everyday") : name} className={className} />;
+}
+
+/** Says why this device cannot sign, or not yet. */
+export function SigningObstacle({ ownKey }: { ownKey: string | false | null }) {
+    const t = useTranslation();
+    const { state } = useStore(useClient().security);
+
+    if (state === "unknown") return <p className="muted">{t("approvals.checkingKeys")}</p>;
+    return ownKey === false && <ErrorLine error="approvals.unverified" />;
 }

@@ -3,6 +3,7 @@ import { useState } from "react";
 import { Approvals, type RequestView } from "../../client/approvals/approvals.ts";
 import type { AlphornClient } from "../../client/client.ts";
 import { toFailure } from "../../client/failures.ts";
+import { useStore } from "../../design/useStore.ts";
 import { alertsApiOf } from "../data/useAlerts.ts";
 import { useClient } from "../ClientContext.ts";
 import { useServerData, type ServerData } from "../data/useServerData.ts";
@@ -36,15 +37,15 @@ export function useRequest(id: string, expected: boolean): ServerData<RequestVie
 }
 
 /**
- * The identity key that this device holds: false if it is not verified, null while that is unknown. A new key counts only
- * once the server has it, which refuses its signatures until then.
+ * The identity key that this device holds: false if it is not verified, null while that is unknown. After a first sign-in,
+ * the device has its key before the server does, which refuses signatures until then.
  */
 export function useOwnKey(): string | false | null {
-    const { security } = useClient();
+    const { state } = useStore(useClient().security);
     const approvals = useApprovals();
-    const load = async (): Promise<string | false> => {
-        await security.settled();
-        return (await approvals.ownKey()) ?? false;
-    };
-    return useServerData(alertsApiOf, ["own key"], load, OWN_KEY_REFRESH_MS).value;
+    const load = async (): Promise<string | false> => (await approvals.ownKey()) ?? false;
+    const { value } = useServerData(alertsApiOf, ["own key", state], load, OWN_KEY_REFRESH_MS);
+
+    if (state === "unknown") return null;
+    return state === "unverified" ? false : value;
 }

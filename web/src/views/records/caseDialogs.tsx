@@ -8,7 +8,7 @@ import { Field } from "../../design/Field.tsx";
 import { Name } from "../../design/Name.tsx";
 import { dateAndTime, fromLocalInput, toLocalInput } from "../../model/time.ts";
 import { FormDialog, PersonButton, Select } from "../parts/controls.tsx";
-import { Fingerprint, Signer } from "../approvals/parts.tsx";
+import { Fingerprint, Signer, SigningObstacle } from "../approvals/parts.tsx";
 import { useClient } from "../ClientContext.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { saveFile } from "../timeline/saveFile.ts";
@@ -141,7 +141,8 @@ export function RequestDialog({ initial = [], onClose }: { initial?: Schemas["Ro
                 <Field label={t("records.from")} type="date" max={today} {...input("from")} />
                 <Field label={t("records.until")} type="date" min={form.from} max={today} {...input("until")} />
             </div>
-            <ErrorLine error={ownKey === false ? "records.caseUnverified" : error} />
+            <SigningObstacle ownKey={ownKey} />
+            <ErrorLine error={error} />
         </FormDialog>
     );
 }
@@ -178,7 +179,7 @@ export function DecisionDialog({ status, approves, onClose }: DecisionProps) {
                     onChange={(event) => setReason(event.target.value)}
                 />
             )}
-            {ownKey === false && <ErrorLine error="records.caseUnverified" />}
+            <SigningObstacle ownKey={ownKey} />
         </FormDialog>
     );
 }
