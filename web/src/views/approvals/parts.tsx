@@ -90,11 +90,22 @@ export function PolicyName({ id, name, className }: { id: string; name: string; 
     return <Name of={isEveryday(id) ? t("approvals.everyday") : name} className={className} />;
 }
 
+/** Each page loads only the texts of its own area. */
+const OBSTACLE_TEXTS = {
+    approvals: { checking: "approvals.checkingKeys", unverified: "approvals.unverified" },
+    records: { checking: "records.checkingKeys", unverified: "records.unverified" },
+} as const;
+
+interface SigningObstacleProps {
+    ownKey: string | false | null;
+    area?: keyof typeof OBSTACLE_TEXTS;
+}
+
 /** Says why this device cannot sign, or not yet. */
-export function SigningObstacle({ ownKey }: { ownKey: string | false | null }) {
+export function SigningObstacle({ ownKey, area = "approvals" }: SigningObstacleProps) {
     const t = useTranslation();
     const { state } = useStore(useClient().security);
 
-    if (state === "unknown") return <p className="muted">{t("approvals.checkingKeys")}</p>;
-    return ownKey === false && <ErrorLine error="approvals.unverified" />;
+    if (state === "unknown") return <p className="muted">{t(OBSTACLE_TEXTS[area].checking)}</p>;
+    return ownKey === false && <ErrorLine error={OBSTACLE_TEXTS[area].unverified} />;
 }

@@ -141,7 +141,7 @@ export function RequestDialog({ initial = [], onClose }: { initial?: Schemas["Ro
                 <Field label={t("records.from")} type="date" max={today} {...input("from")} />
                 <Field label={t("records.until")} type="date" min={form.from} max={today} {...input("until")} />
             </div>
-            <SigningObstacle ownKey={ownKey} />
+            <SigningObstacle ownKey={ownKey} area="records" />
             <ErrorLine error={error} />
         </FormDialog>
     );
@@ -179,7 +179,7 @@ export function DecisionDialog({ status, approves, onClose }: DecisionProps) {
                     onChange={(event) => setReason(event.target.value)}
                 />
             )}
-            <SigningObstacle ownKey={ownKey} />
+            <SigningObstacle ownKey={ownKey} area="records" />
         </FormDialog>
     );
 }
@@ -215,7 +215,7 @@ export function TrustDialog({ onClose }: { onClose: () => void }) {
             <p>{t("records.caseKeysHint")}</p>
             <dl className="ap-facts">
                 <dt>{t("records.caseOwnKey")}</dt>
-                <dd>{ownKey ? <Fingerprint of={ownKey} /> : ownKey === false && t("records.caseUnverified")}</dd>
+                <dd>{ownKey ? <Fingerprint of={ownKey} /> : ownKey === false && t("records.unverified")}</dd>
             </dl>
             <ErrorLine error={error} />
         </FormDialog>
