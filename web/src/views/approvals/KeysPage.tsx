@@ -8,7 +8,7 @@ import { ErrorLine, ErrorText } from "../ErrorLine.tsx";
 import { Trans } from "../Trans.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { Page, SignDialog } from "./forms.tsx";
-import { Fingerprint, Signer } from "./parts.tsx";
+import { Fingerprint, Signer, SigningObstacle } from "./parts.tsx";
 import { SetupSteps } from "./SetupSteps.tsx";
 import { REFRESH_MS, useApprovals, useOwnKey } from "./useApprovals.ts";
 import { useServerData } from "../data/useServerData.ts";
@@ -43,7 +43,7 @@ export function KeysPage({ setup }: { setup: Schemas["Setup"] }) {
                 <p className="muted">{t("approvals.ownKeyHint")}</p>
                 <Signer id={me} />
                 {ownKey && <Fingerprint of={ownKey} />}
-                {ownKey === false && <ErrorLine error="approvals.unverified" />}
+                <SigningObstacle ownKey={ownKey} />
                 {own && ownKey && <Confirmation of={own.key === ownKey ? own.confirmation : null} />}
             </section>
             {keys

@@ -215,7 +215,7 @@ export function TrustDialog({ onClose }: { onClose: () => void }) {
             <p>{t("records.caseKeysHint")}</p>
             <dl className="ap-facts">
                 <dt>{t("records.caseOwnKey")}</dt>
-                <dd>{ownKey ? <Fingerprint of={ownKey} /> : ownKey === false && t("records.unverified")}</dd>
+                <dd>{ownKey ? <Fingerprint of={ownKey} /> : <SigningObstacle ownKey={ownKey} area="records" />}</dd>
             </dl>
             <ErrorLine error={error} />
         </FormDialog>
