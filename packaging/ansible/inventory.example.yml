@@ -5,7 +5,7 @@ alphorn:
     chat2.example.org: { alphorn_address: 10.20.0.12 }
     chat3.example.org: { alphorn_address: 10.20.0.13 }
   vars:
-    alphorn_package: alphorn_1.2.0_amd64.deb
+    alphorn_package: alphorn_1.3.0_amd64.deb
     alphorn_server_name: example.org
     alphorn_admin_name: anna
     alphorn_admin_password: "{{ vault_alphorn_admin_password }}"

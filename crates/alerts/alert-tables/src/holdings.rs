@@ -14,19 +14,6 @@ use crate::{StoredCapSource, StoredSource, prelude::*};
 
 const SAVE_SOURCE: &[&str] = &["alerts.save_source"];
 
-pub(crate) const fn all_held(kind: HoldingKind) -> Option<&'static str> {
-    Some(match kind {
-        HoldingKind::Webhook => "SELECT id FROM webhooks",
-        HoldingKind::Source | HoldingKind::Watcher => "SELECT id FROM alert_sources",
-        HoldingKind::CapSource => "SELECT id FROM cap_sources",
-        HoldingKind::PlaceLink => "SELECT id FROM alert_places",
-        HoldingKind::Rota => "SELECT id FROM rotas",
-        HoldingKind::Template => "SELECT id FROM alert_templates",
-        HoldingKind::Deputy => "SELECT user FROM alert_contacts",
-        _ => return None,
-    })
-}
-
 pub(crate) fn held(reader: &Reader<'_>, kind: HoldingKind, id: &str) -> Result<Option<Held>> {
     match kind {
         HoldingKind::Webhook => webhook(reader, id),

@@ -115,10 +115,6 @@ impl TableSet for AlertTables {
         holdings::held(reader, kind, id)
     }
 
-    fn all_held(&self, kind: HoldingKind) -> Option<&'static str> {
-        holdings::all_held(kind)
-    }
-
     fn awaits_record(&self, reader: &Reader<'_>, seq: Seq) -> Result<bool> {
         let range = (Position::new(seq, 0).0, Position::end_of(seq).0);
         Ok(reader

@@ -118,10 +118,6 @@ impl TableSet for ApprovalTables {
         Ok(policy.map(|policy| Held::new(&policy.name, policy.people().map(Holder::named))))
     }
 
-    fn all_held(&self, kind: HoldingKind) -> Option<&'static str> {
-        (kind == HoldingKind::Policy).then_some("SELECT id FROM approval_documents")
-    }
-
     fn roles(&self, reader: &Reader<'_>, user: &str) -> Result<Vec<Role>> {
         let stored = reader.approval_document(OFFICERS)?;
         let list = stored.current.filter(|_| !stored.is_suspended);

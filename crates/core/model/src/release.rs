@@ -4,10 +4,10 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The highest feature level of this release. Raise it with the first change of facts after a release.
-pub const FEATURE_LEVEL: u32 = 6;
+pub const FEATURE_LEVEL: u32 = 7;
 
 /// The highest feature level whose kinds of facts never change again: that of the latest release.
-pub const PUBLISHED_LEVEL: u32 = 5;
+pub const PUBLISHED_LEVEL: u32 = 6;
 
 static SIMULATES_NEXT: AtomicBool = AtomicBool::new(false);
 
@@ -56,7 +56,7 @@ mod tests {
     }
 
     /// The version and feature level of each release since 1.0.0. Commits 6cc424f3 and 2c616f3c share a version by mistake.
-    const RELEASES: &[(&str, u32)] = &[("1.0.0", 3), ("1.0.0", 4), ("1.1.0", 5)];
+    const RELEASES: &[(&str, u32)] = &[("1.0.0", 3), ("1.0.0", 4), ("1.1.0", 5), ("1.2.0", 6)];
 
     /// The safeguards of an upgrade compare versions, and take an equal one for the same program.
     #[test]

@@ -40,11 +40,6 @@ pub trait TableSet: Sync {
         Ok(None)
     }
 
-    /// Returns the query for the ids of all things of a kind, if it is one of this feature.
-    fn all_held(&self, _kind: HoldingKind) -> Option<&'static str> {
-        None
-    }
-
     /// Sees a fact before the store applies it.
     fn prepare(&self, _write: &Write<'_>, _fact: &Fact) -> Result<()> {
         Ok(())

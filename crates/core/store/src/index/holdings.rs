@@ -171,19 +171,6 @@ fn ids_held_by(reader: &Reader<'_>, user: &str, kind: HoldingKind) -> Result<Vec
         .all("SELECT id FROM holdings WHERE user = ?1 AND kind = ?2", (user, kind.as_str()), |row| row.get(0))
 }
 
-/// Derives the whole register from the other tables.
-pub(crate) fn fill(write: &Write<'_>) -> Result<()> {
-    for kind in HoldingKind::ALL {
-        let queries =
-            grants::all_held(kind).into_iter().chain(table_set::all().filter_map(|set| set.all_held(kind)));
-        for sql in queries {
-            let ids: Vec<String> = write.reader().all(sql, [], |row| row.get(0))?;
-            ids.iter().try_for_each(|id| refresh(write, kind, id))?;
-        }
-    }
-    Ok(())
-}
-
 /// Returns true if a thing stops when it becomes orphaned at this record.
 fn stops_now(write: &Write<'_>, kind: HoldingKind) -> Result<bool> {
     // Links are no integration, and the webhooks of rooms have always stopped.

@@ -13,7 +13,7 @@ use super::{Write, timeline::Head, words::name_words};
 use crate::{Reader, Result};
 
 /// The room under which the words of a site's directory are stored.
-pub(crate) const DIRECTORY: i64 = 0;
+const DIRECTORY: i64 = 0;
 
 /// A person in the copied directory of a site.
 #[derive(Debug, Clone)]
@@ -195,7 +195,7 @@ pub(super) fn joined_name(content: &str) -> Option<String> {
 }
 
 /// Like [`index_member`], for the changes `(type, state key, event)` that state resolution selected.
-pub(crate) fn index_members<'a>(
+pub(super) fn index_members<'a>(
     write: &Write<'_>,
     nid: i64,
     changes: impl Iterator<Item = (&'a String, &'a String, Option<Position>)>,
@@ -220,7 +220,7 @@ pub(super) fn words_of(user: &str, name: &str) -> impl Iterator<Item = String> {
 }
 
 /// Replaces the words of a name. Without a name, the user cannot be found.
-pub(crate) fn set_words(write: &Write<'_>, room: i64, user: &str, name: Option<&str>) -> Result<()> {
+pub(super) fn set_words(write: &Write<'_>, room: i64, user: &str, name: Option<&str>) -> Result<()> {
     write.run("DELETE FROM remote_words WHERE room = ?1 AND user = ?2", (room, user))?;
     let Some(name) = name else { return Ok(()) };
     for word in words_of(user, name) {

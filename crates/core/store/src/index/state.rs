@@ -251,7 +251,7 @@ pub(super) fn refresh(write: &Write<'_>, room: i64, kind: &str, key: &str) -> Re
 }
 
 /// Updates the words by which a room can be found, after its name or main alias changed.
-pub(crate) fn refresh_words(write: &Write<'_>, nid: i64) -> Result<()> {
+fn refresh_words(write: &Write<'_>, nid: i64) -> Result<()> {
     write.run("DELETE FROM room_words WHERE room = ?1", [nid])?;
     for (kind, field) in [("m.room.name", "name"), ("m.room.canonical_alias", "alias")] {
         let Some(event) = write.reader().state_event(nid, kind, "")? else { continue };

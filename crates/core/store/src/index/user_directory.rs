@@ -32,7 +32,7 @@ impl Reader<'_> {
 }
 
 /// Updates the words by which a user can be found, after the name or state of the account changed.
-pub(crate) fn refresh(write: &Write<'_>) -> Result<()> {
+pub(super) fn refresh(write: &Write<'_>) -> Result<()> {
     write.run("DELETE FROM people_words WHERE user = ?1", [write.subject])?;
     let reader = write.reader();
     let account = reader.account(write.subject)?;

@@ -1,19 +1,14 @@
-//! Where the same facts result in other rows than in version 1.1.0: the words by which messages, people and rooms are found,
-//! and the register of holdings.
+//! Where the same facts result in other rows than in version 1.2.0: the words by which messages are found.
 //!
 //! The old rows say what can be found, and the usual code derives its words again.
 
 use alphorn_model::{Position, Seq};
 use rusqlite::Connection;
 
-use crate::{
-    Origin, Reader, Result, StoreError, Write,
-    index::{holdings, remote_people, search, state, user_directory},
-    progress::Reporter,
-};
+use crate::{Origin, Reader, Result, Write, index::search, progress::Reporter};
 
 /// The format and the fingerprint of its tables.
-pub(super) const LAYOUT: (u32, &str) = (10, "a6b02bb95a7ba400");
+pub(super) const LAYOUT: (u32, &str) = (11, "988592abe082ab1b");
 
 const EVENTS_PER_TRANSACTION: usize = 50_000;
 
@@ -29,56 +24,7 @@ pub(super) fn upgrade(connection: &Connection, reporter: Reporter) -> Result<()>
         transactions: None,
     };
 
-    let transaction = connection.unchecked_transaction()?;
-    index_people(&write)?;
-    index_remote_people(&write)?;
-    index_rooms(&write)?;
-    holdings::fill(&write)?;
-    transaction.commit()?;
-
     index_messages(&write, reporter)
-}
-
-fn index_people(write: &Write<'_>) -> Result<()> {
-    let users: Vec<String> =
-        write.reader().all("SELECT DISTINCT user FROM people_words", [], |row| row.get(0))?;
-    users.iter().try_for_each(|user| user_directory::refresh(&Write { subject: user, ..*write }))
-}
-
-fn index_remote_people(write: &Write<'_>) -> Result<()> {
-    let reader = write.reader();
-
-    let sql = "SELECT user, coalesce(profile ->> 'displayname', '') FROM site_people";
-    for (user, name) in reader.all(sql, [], |row| <(String, String)>::try_from(row))? {
-        remote_people::set_words(write, remote_people::DIRECTORY, &user, Some(&name))?;
-    }
-
-    let member = "m.room.member".to_owned();
-    let sql = "SELECT DISTINCT room FROM remote_words WHERE room != ?1";
-    for room in reader.all(sql, [remote_people::DIRECTORY], |row| row.get::<_, i64>(0))? {
-        let sql = "SELECT state_key, event FROM current_state WHERE room = ?1 AND kind = ?2 \
-                   AND state_key IN (SELECT user FROM remote_words WHERE room = ?1)";
-        let members = reader.all(sql, (room, &member), |row| <(String, i64)>::try_from(row))?;
-        let members = members.iter().map(|(user, event)| (&member, user, Some(Position(*event))));
-        remote_people::index_members(write, room, members)?;
-    }
-    Ok(())
-}
-
-fn index_rooms(write: &Write<'_>) -> Result<()> {
-    let reader = write.reader();
-    for room in reader.all("SELECT DISTINCT room FROM room_words", [], |row| row.get(0))? {
-        for kind in ["m.room.name", "m.room.canonical_alias"] {
-            if let Some(event) =
-                reader.state_event(room, kind, "")?.filter(|event| event.redacted_by.is_some())
-            {
-                let why = "only a rebuild can derive the words of a room whose name was redacted".to_owned();
-                return Err(StoreError::Record { seq: event.position.seq(), why });
-            }
-        }
-        state::refresh_words(write, room)?;
-    }
-    Ok(())
 }
 
 fn index_messages(write: &Write<'_>, mut reporter: Reporter) -> Result<()> {

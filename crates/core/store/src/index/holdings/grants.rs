@@ -11,21 +11,6 @@ use alphorn_model::{
 use super::{Held, Holder, rooms};
 use crate::{Account, Reader, Result, sql::from_json};
 
-pub(super) const fn all_held(kind: HoldingKind) -> Option<&'static str> {
-    Some(match kind {
-        HoldingKind::Room => "SELECT room_id FROM rooms",
-        HoldingKind::Meeting => "SELECT id FROM meetings",
-        HoldingKind::Invitation => "SELECT user FROM invitations",
-        HoldingKind::SignInCode => "SELECT DISTINCT user FROM factors",
-        HoldingKind::Password | HoldingKind::Administrator | HoldingKind::Bot => "SELECT user FROM accounts",
-        HoldingKind::RegistrationToken => "SELECT token FROM registration_tokens",
-        HoldingKind::Command | HoldingKind::RoomHook => "SELECT id FROM hooks",
-        HoldingKind::Bridge => "SELECT id FROM appservices",
-        HoldingKind::ScimToken => "SELECT id FROM scim_tokens",
-        _ => return None,
-    })
-}
-
 pub(super) fn held(reader: &Reader<'_>, kind: HoldingKind, id: &str) -> Result<Option<Held>> {
     match kind {
         HoldingKind::Room => rooms::held(reader, id),
