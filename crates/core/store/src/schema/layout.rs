@@ -8,7 +8,7 @@ use crate::Result;
 
 /// The version of the tables. Changed definitions of tables are noticed without it. Raise it if indexes change, or the
 /// same facts result in other rows.
-const FORMAT_VERSION: u32 = 11;
+const FORMAT_VERSION: u32 = 12;
 
 /// Tables that a later release adds and that are not derived have this prefix, so that this release preserves them.
 const PRESERVED_PREFIX: &str = "local_";
