@@ -2,8 +2,6 @@
 // biome-ignore lint/style/noRestrictedImports: the vault is shared with the page, and does not load the SDK
 import { Vault } from "../client/session/vault.ts";
 import {
-    describePush,
-    isSilentPush,
     PUSH_API,
     PUSH_KEYS_ENTRY,
     PUSH_RECEIPT_ENTRY,
@@ -11,12 +9,14 @@ import {
     type Push,
     type PushKey,
     type PushSettings,
+    showsPush,
     WEB_PUSH,
 } from "../model/push.ts";
 import { CLIENT_PATHS } from "../model/route.ts";
 import { CALL_LIST } from "../model/callList.ts";
 import { closeCall, showCall } from "./callNotification.ts";
 import { decrypt } from "./decrypt.ts";
+import { dataOf, showMessage } from "./messageNotification.ts";
 
 declare const self: ServiceWorkerGlobalScope;
 
@@ -67,7 +67,7 @@ async function isHandledByPage(push: Push): Promise<boolean> {
     if (push.type === CALL_LIST) return false;
     await pause(PAGE_MS);
     const shown = await self.registration.getNotifications({ tag: push.room_id });
-    return shown.some((one) => (one.data as { eventId?: unknown } | null)?.eventId === push.event_id);
+    return shown.some((one) => showsPush(dataOf(one), push));
 }
 
 /** `files` are those of this version. */
@@ -95,17 +95,6 @@ async function show(push: Push, settings: PushSettings, keys: PushKey[], files: 
         push.type === "m.room.encrypted"
             ? await Promise.race([decrypt(push, keys, files).catch(() => undefined), pause(DECRYPTION_MS)])
             : push.content;
-    const { title, body } = describePush(push, content, settings);
-    const isPriority = push["io.alphorn.priority"] !== undefined;
-    // A new notification replaces the previous one of the same room, and sounds again.
-    const replacement = push.room_id ? { tag: push.room_id, renotify: true } : {};
-    await self.registration.showNotification(title, {
-        ...replacement,
-        body,
-        icon: ICON,
-        silent: isSilentPush(push, settings),
-        requireInteraction: isPriority,
-        data: { roomId: push.room_id, eventId: push.event_id },
-    });
+    await showMessage(push, content, settings, ICON);
     if (push.counts) await self.navigator.setAppBadge?.(push.counts.unread).catch(() => undefined);
 }

@@ -17,6 +17,7 @@ import {
 } from "../model/sharedContent.ts";
 import type { Push } from "../model/push.ts";
 import { formatRoute } from "../model/route.ts";
+import { closeExpired } from "./messageNotification.ts";
 import { receivePush } from "./push.ts";
 import { cacheName, unusedVersions, isHashed, planFor, PREFIX, type Shell } from "./shell.ts";
 
@@ -47,6 +48,10 @@ self.addEventListener("activate", (event) => {
     event.waitUntil(self.clients.claim().then(tidy));
 });
 
+for (const wakeUp of ["activate", "message", "push", "notificationclick", "notificationclose"] as const) {
+    self.addEventListener(wakeUp, (event) => event.waitUntil(closeExpired()));
+}
+
 self.addEventListener("message", (event) => {
     const kind = (event.data as { kind?: unknown } | null)?.kind;
     if (kind === "tidy") event.waitUntil(tidy());
@@ -59,6 +64,7 @@ self.addEventListener("fetch", (event) => {
     const plan = planFor(event.request, self.location.origin, shell);
     if (plan === "page") {
         event.respondWith(page(event.request));
+        event.waitUntil(closeExpired());
         if (Date.now() - comparedAt >= COMPARE_MS) event.waitUntil(compare());
     } else if (plan === "manual") {
         event.respondWith(file(event.request));

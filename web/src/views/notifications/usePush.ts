@@ -30,6 +30,11 @@ export function sharePushSettings(): Promise<void> {
             declined: t("notifications.callDeclined"),
             made: t("notifications.callMade"),
         },
+        changeTexts: {
+            correction: t("notifications.correction", { text: "{text}" }),
+            corrected: t("notifications.corrected"),
+            deleted: t("rooms.deleted"),
+        },
     });
 }
 
