@@ -84,6 +84,33 @@ test("qualified headings are recognised, except private ones", () => {
     expect(recogniseColumns(["Tel. privat", "Tel. Geschäft", "E-Mail Geschäft"])).toEqual([null, "phone", "email"]);
 });
 
+test.each([
+    "Mobile (private)",
+    "Mobile phone, personal",
+    "Natel (privat)",
+    "Portable personnel",
+    "Cellulare (personale)",
+])("%s is the private number", (heading) =>
+    expect(recogniseColumns([heading, "Mobile"])).toEqual(["privateMobile", "mobile"]),
+);
+
+test.each([
+    ["Personal details,,,Work", "privateMobile", null],
+    [",Persönliche Angaben,,Geschäft", "privateMobile", null],
+    [",Données personnelles,,Travail", "privateMobile", null],
+    ["Dati personali,,,Lavoro", "privateMobile", null],
+    ["Privat,,,Geschäft", "privateMobile", null],
+    [",Emergency contact,,Work", null, null],
+    ["Personal,,,", "mobile", "email"],
+    ["Private clinic Bethanien,,,", "mobile", "email"],
+])("below “%s”, Mobile is %s and Email is %s", (groups, mobile, email) => {
+    const table = parseTable(
+        `${groups}\nName,Mobile,Email,Phone\nAnna Meier,079 555 01 01,a@example.org,031 555 01 01`,
+    );
+
+    expect(toList("", table).columns).toEqual(["name", mobile, email, "phone"]);
+});
+
 function read(file: string | Uint8Array) {
     const bytes = typeof file === "string" ? new TextEncoder().encode(file) : file;
     const { rows, columns } = toList("", parseTable(decodeText(bytes)));

@@ -130,10 +130,32 @@ export function headingKey(heading: string): string {
     return words(heading.replace(/\([^()]*\)|\[[^[\]]*\]|\brequired\b/gi, "")).replace(/ |\d+$/g, "");
 }
 
-/** Whether a heading above several others, such as "Emergency contact", makes their columns private. */
-export const isPrivateGroup = (heading: string): boolean =>
-    /^(priv|home)/.test(words(heading)) ||
-    /^(emergency contact|notfallkontakt|next of kin|contact d urgence)/.test(words(heading));
+/** Words that make a number the person's own, as in "Mobile (private)" and below "Personal details". */
+const PERSONAL = new RegExp(
+    `\\b(${[
+        "(personal|private|home) (contact )?(details?|data|info|information|contacts?)",
+        "(personliche|persoenliche|private) (angaben|daten|kontaktdaten)|personalien",
+        "(donnees|coordonnees|informations) (personnelles|privees)",
+        "(dati|recapiti|contatti|informazioni) (personali|privati|anagrafici)",
+        "privat(e[rs]?|o)?|priv|privee?|personale?|personnel|perso|home",
+    ].join("|")})\\b`,
+);
+
+/**
+ * A column's heading, with the one above several columns if that makes it private. Below "Emergency contact", a name is
+ * somebody else's. Below "Personal details", only numbers and addresses are private. `mayBeTitle`: the group is in the
+ * first column, like "Private clinic" or "Personal", which is German for staff.
+ */
+export function headingInGroup(heading: string, group: string, mayBeTitle: boolean): string {
+    const text = words(group);
+    const isOtherPerson = /^(emergency contact|notfallkontakt|next of kin|contact d urgence)/.test(text);
+    const isPersonal = mayBeTitle
+        ? PERSONAL.exec(text)?.[0] === text && !/^perso(nale?|nnel)$/.test(text)
+        : PERSONAL.test(text) || /^(priv|home)/.test(text);
+    const isContact = PATTERNS.some(([, form]) => form.test(words(heading)));
+
+    return (isOtherPerson && !mayBeTitle) || (isPersonal && isContact) ? `${group} ${heading}` : heading;
+}
 
 /** No heading is longer. */
 const HEADING_CHARS_MAX = 120;
@@ -146,6 +168,8 @@ export function meaningsOf(heading: string): readonly Meaning[] {
     const attribute = key === "blocksignin" ? "" : (/\[(\w+)\]/.exec(heading)?.[1] ?? "");
     const exact = MEANINGS.get(key) ?? MEANINGS.get(text.replaceAll(" ", ""));
     if (exact?.[0]?.field === "privateMobile") return exact;
+    if (PERSONAL.test(text) && meaningsOf(text.replace(PERSONAL, ""))[0]?.field.match(/^(mobile|privateMobile)$/))
+        return [{ field: "privateMobile", rank: PATTERN_RANK }];
     const pattern = PATTERNS.find(([, form]) => form.test(text))?.[0];
     const isForWork = (word: string): boolean => MEANINGS.has(word) || (word.length < 30 && WORK_CONTACT.test(word));
     if (pattern && (NO_CONTACT.test(text) || !text.split(" ").every(isForWork))) return [];

@@ -1,5 +1,5 @@
 /** Reads tables that spreadsheet programs save as text. */
-import { isPrivateGroup } from "./headings.ts";
+import { headingInGroup } from "./headings.ts";
 import { headingScore } from "./columns.ts";
 import { decode } from "./encoding.ts";
 
@@ -40,11 +40,11 @@ export function fromHeadings(rows: readonly TableRow[]): TableRow[] {
     if (!head || score === 0) return [...rows];
     const isRepeated = ({ cells }: TableRow): boolean =>
         head.cells.every((cell, index) => cell === (cells[index] ?? ""));
-    // In the first column, it would be the title of the list.
-    const groupOf = (column: number): string => rows[at - 1]?.cells.slice(1, column + 1).findLast(Boolean) ?? "";
-    const cells = head.cells.map((cell, column) =>
-        isPrivateGroup(groupOf(column)) ? `${groupOf(column)} ${cell}` : cell,
-    );
+    const groups = rows[at - 1]?.cells ?? [];
+    const cells = head.cells.map((cell, column) => {
+        const start = groups.slice(0, column + 1).findLastIndex(Boolean);
+        return headingInGroup(cell, groups[start] ?? "", start === 0);
+    });
     return [{ ...head, cells }, ...rows.slice(at + 1).filter((row) => !isRepeated(row))];
 }
 
