@@ -5,6 +5,7 @@ import { Store } from "../model/store.ts";
 import { goBack, inTurn, onTraversal, pushEntry, trail } from "../design/browserHistory.ts";
 import { takeHistoryEntry } from "../design/closeOnBack.ts";
 import { PHONE } from "../design/useMedia.ts";
+import { concealPath, revealPath } from "./privatePaths.ts";
 
 /** With "replace", the current page is finished, and Back does not return to it. */
 type Move = "push" | "replace";
@@ -34,11 +35,14 @@ function setAddress(path: string, how: Move): void {
     else history.replaceState(history.state, "", path);
 }
 
-/** The address of a page that has moved is corrected in place, so that Back does not return to it. */
+/** An address that has moved or has to be concealed is corrected in place, so that Back does not return to it. */
 function routeOfAddress(): Route {
-    const route = parseRoute(location.pathname);
+    const revealed = revealPath(location.pathname);
+    const route = parseRoute(revealed);
     const moved = movedRoute(route);
-    if (moved) history.replaceState(history.state, "", formatRoute(moved) + location.search + location.hash);
+
+    const path = concealPath(moved ? formatRoute(moved) : revealed);
+    if (path !== location.pathname) history.replaceState(history.state, "", path + location.search + location.hash);
 
     return moved ?? route;
 }
@@ -51,8 +55,13 @@ class Router extends Store<Route> {
 
     go(wanted: Route, how: Move = "push"): void {
         const route = movedRoute(wanted) ?? wanted;
-        inTurn(() => setAddress(formatRoute(route), how));
+        inTurn(() => setAddress(concealPath(formatRoute(route)), how));
         this.set(route);
+    }
+
+    /** The sign-in decides whether the computer is shared, after the address was read. */
+    concealAddress(): void {
+        inTurn(routeOfAddress);
     }
 }
 

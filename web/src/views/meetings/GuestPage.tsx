@@ -6,6 +6,7 @@ import { LocalMedia } from "../../client/calls/localMedia.ts";
 import { toFailure } from "../../client/failures.ts";
 import { describeLink, type Schemas } from "../../client/calls/meetingsApi.ts";
 import { GuestVisit, type VisitState } from "../../client/meetings/guestVisit.ts";
+import { isSharedComputer } from "../../client/session/sharedComputer.ts";
 import { Button } from "../../design/Button.tsx";
 import { Field } from "../../design/Field.tsx";
 import { Logo } from "../../design/Logo.tsx";
@@ -124,7 +125,8 @@ function Frame({ info, children }: { info: LinkInfo | null; children: ReactNode 
     const t = useTranslation();
     const title = info?.title ?? t("meetings.meeting");
     useEffect(() => {
-        document.title = title;
+        // The browser's history keeps the title.
+        document.title = isSharedComputer() ? "Alphorn" : title;
     }, [title]);
     return (
         <main className="guest">

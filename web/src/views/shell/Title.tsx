@@ -11,7 +11,13 @@ export function Title() {
     const client = useClient();
     const rooms = useStore(client.rooms);
     const route = useStore(router);
-    const room = route.page === "chats" && route.room ? client.rooms.find(route.room)?.name : undefined;
+    // The browser's history keeps titles and addresses after the sign-out.
+    const { shared } = client.session;
+    const room = !shared && route.page === "chats" && route.room ? client.rooms.find(route.room)?.name : undefined;
+    useEffect(() => {
+        if (shared) router.concealAddress();
+    }, [shared]);
+
     const unread = unreadConversations(rooms) + useStore(alertBadge);
     useEffect(() => {
         document.title = [unread > 0 ? `(${unread})` : "", room ?? "", room ? "·" : "", "Alphorn"]
