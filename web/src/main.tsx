@@ -3,6 +3,7 @@ import { StrictMode } from "react";
 import { createRoot } from "react-dom/client";
 import "./design/index.css";
 import "./design/appearance.ts";
+import { reserveKeysForInputMethods } from "./design/inputMethod.ts";
 import { followKeyboard } from "./design/keyboardInset.ts";
 import { connect } from "./connect.ts";
 import { language, preferredLanguage } from "./i18n/i18n.ts";
@@ -15,6 +16,7 @@ import { logFailure } from "./model/failureLog.ts";
 
 addEventListener("error", ({ error }) => logFailure("uncaught", error));
 addEventListener("unhandledrejection", ({ reason }) => logFailure("uncaught", reason));
+reserveKeysForInputMethods();
 startSpeakerAtGestures();
 
 const place = document.getElementById("root");

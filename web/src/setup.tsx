@@ -3,6 +3,7 @@ import { StrictMode } from "react";
 import { createRoot } from "react-dom/client";
 import "./design/index.css";
 import "./design/appearance.ts";
+import { reserveKeysForInputMethods } from "./design/inputMethod.ts";
 import { language, preferredLanguage } from "./i18n/i18n.ts";
 import { Setup } from "./views/setup/Setup.tsx";
 import { TrustPage } from "./views/setup/TrustPage.tsx";
@@ -10,6 +11,7 @@ import { TrustPage } from "./views/setup/TrustPage.tsx";
 const place = document.getElementById("root");
 if (!place) throw new Error("the page has no root");
 
+reserveKeysForInputMethods();
 language.subscribe(() => (document.documentElement.lang = language.getSnapshot()));
 await language.use(preferredLanguage());
 await language.loadNamespace("setup");

@@ -83,7 +83,7 @@ function firstField(popup: HTMLElement | null): HTMLElement | null {
 /** Forms handle Enter themselves. */
 function pressPrimaryButton(event: KeyboardEvent<HTMLElement>): void {
     const { target, currentTarget } = event;
-    if (event.key !== "Enter" || event.defaultPrevented || event.nativeEvent.isComposing) return;
+    if (event.key !== "Enter" || event.defaultPrevented) return;
     if (!(target instanceof HTMLInputElement) || target.form || !target.matches(TEXT_FIELD)) return;
     event.preventDefault();
     currentTarget.querySelector<HTMLElement>("footer .btn.pri:not(:disabled)")?.click();

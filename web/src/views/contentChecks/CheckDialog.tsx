@@ -36,7 +36,7 @@ const TEXTS: Record<RuleAction, { title: TranslationKey; record: TranslationKey 
 function useOwnEscape(close: () => void): void {
     useEffect(() => {
         const press = (event: KeyboardEvent): void => {
-            if (event.key !== "Escape" || event.isComposing) return;
+            if (event.key !== "Escape") return;
             event.stopPropagation();
             close();
         };

@@ -114,7 +114,7 @@ export default function QuickSwitcher({ onClose }: { onClose: () => void }) {
             const next = (current + step + choices.length) % Math.max(1, choices.length);
             setAt(next);
             document.getElementById(`${id}-${next}`)?.scrollIntoView({ block: "nearest" });
-        } else if (event.key === "Enter" && !event.nativeEvent.isComposing) {
+        } else if (event.key === "Enter") {
             event.preventDefault();
             choose(choices[current]);
         }
