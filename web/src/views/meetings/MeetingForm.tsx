@@ -1,7 +1,6 @@
 /** Creates or changes a meeting. Every field is optional, so a link takes one more press. */
 import { useId, useState, type FormEvent } from "react";
 import { DiallingRefused, InvalidMeeting, type MeetingDetails, type Schemas } from "../../client/calls/meetingsApi.ts";
-import type { DirectoryUser } from "../../client/rooms/roomActions.ts";
 import { Dialog } from "../../design/Dialog.tsx";
 import { Field } from "../../design/Field.tsx";
 import { Switch } from "../../design/Switch.tsx";
@@ -15,6 +14,7 @@ import { useTelephony } from "../data/useTelephony.ts";
 import { ErrorText } from "../ErrorLine.tsx";
 import { FormButtons } from "../FormButtons.tsx";
 import { PeoplePicker } from "../people/PeoplePicker.tsx";
+import { usePeopleChoice } from "../people/usePeopleChoice.ts";
 import { useAsyncAction } from "../useAsyncAction.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { useMeetings } from "./useMeetings.ts";
@@ -74,8 +74,7 @@ export function MeetingForm({ before, onSaved, onClose }: Props) {
     const offersTelephones = useTelephony() && before?.telephones !== "forbidden";
     // Null leaves it as it is, because a host may change it in the call meanwhile.
     const [telephones, setTelephones] = useState<boolean | null>(null);
-    const [words, setWords] = useState("");
-    const [people, setPeople] = useState<readonly DirectoryUser[]>(() =>
+    const people = usePeopleChoice(() =>
         invited
             .filter(isUserId)
             .map((id) => ({ id, name: sdk.getUser(id)?.displayName ?? localpart(id), avatar: null })),
@@ -86,7 +85,7 @@ export function MeetingForm({ before, onSaved, onClose }: Props) {
         event.preventDefault();
         const { addresses, invalid } = parseAddresses(addressText);
         if (schedule && isPast(schedule)) return setProblem(t("meetings.past"));
-        if (words.trim() !== "") return setProblem(t("meetings.choosePerson", { words }));
+        if (!people.confirm()) return;
         setProblem(invalid && t("meetings.badAddress", { address: invalid }));
         if (invalid) return;
         const input = {
@@ -95,7 +94,7 @@ export function MeetingForm({ before, onSaved, onClose }: Props) {
             schedule,
             ...(telephones !== null && { telephones }),
             language: before?.language ?? language,
-            invitees: [...people.map(({ id }) => id), ...addresses],
+            invitees: [...people.chosen.map(({ id }) => id), ...addresses],
         };
         const saved = before
             ? api.change(before.meeting.id, input)
@@ -141,13 +140,7 @@ export function MeetingForm({ before, onSaved, onClose }: Props) {
                     <TimeFields schedule={schedule} onChange={(change) => setSchedule({ ...schedule, ...change })} />
                 )}
                 {before?.dates.some((date) => date.is_exception) && <p className="hint">{t("meetings.datesReset")}</p>}
-                <PeoplePicker
-                    label={t("meetings.colleagues")}
-                    chosen={people}
-                    onChange={setPeople}
-                    words={words}
-                    onWords={setWords}
-                />
+                <PeoplePicker label={t("meetings.colleagues")} choice={people} />
                 {(sendsMail || addressText !== "") && (
                     <Field
                         label={t("meetings.addresses")}

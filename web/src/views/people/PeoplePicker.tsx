@@ -1,22 +1,19 @@
 /** Selects several people. They are shown below the text field until the form is submitted. */
-import type { DirectoryUser } from "../../client/rooms/roomActions.ts";
 import { Name } from "../../design/Name.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { PersonSelect } from "./PersonSelect.tsx";
+import type { PeopleChoice } from "./usePeopleChoice.ts";
 import { SiteTag } from "../sites/SiteTag.tsx";
 
 interface Props {
     label: string;
-    chosen: readonly DirectoryUser[];
-    onChange: (chosen: readonly DirectoryUser[]) => void;
-    words: string;
-    onWords: (words: string) => void;
+    choice: PeopleChoice;
     without?: readonly string[];
-    error?: string | null;
 }
 
-export function PeoplePicker({ chosen, onChange, without = [], onWords, ...select }: Props) {
+export function PeoplePicker({ label, choice, without = [] }: Props) {
     const t = useTranslation();
+    const { chosen, setChosen, words, setWords, isUnresolved } = choice;
     return (
         <>
             {chosen.length > 0 && (
@@ -27,7 +24,7 @@ export function PeoplePicker({ chosen, onChange, without = [], onWords, ...selec
                             type="button"
                             className="chip on"
                             title={t("people.unpick", { name: person.name })}
-                            onClick={() => onChange(chosen.filter((one) => one.id !== person.id))}
+                            onClick={() => setChosen(chosen.filter((one) => one.id !== person.id))}
                         >
                             <Name of={person.name} className="ell" /> <SiteTag userId={person.id} /> ×
                         </button>
@@ -35,14 +32,16 @@ export function PeoplePicker({ chosen, onChange, without = [], onWords, ...selec
                 </div>
             )}
             <PersonSelect
-                {...select}
-                onWords={onWords}
+                label={label}
+                error={isUnresolved ? t("people.chooseOrClear", { words }) : null}
+                words={words}
+                onWords={setWords}
                 without={[...without, ...chosen.map((one) => one.id)]}
                 onChoose={({ id, name, avatar }) => {
-                    onChange([...chosen, { id, name, avatar }]);
-                    onWords("");
+                    setChosen([...chosen, { id, name, avatar }]);
+                    setWords("");
                 }}
-                onRemoveLast={() => onChange(chosen.slice(0, -1))}
+                onRemoveLast={() => setChosen(chosen.slice(0, -1))}
             />
         </>
     );

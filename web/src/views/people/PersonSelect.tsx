@@ -2,7 +2,7 @@
  * Selects people by name, role or department. The text field keeps the focus: arrow keys select somebody in the list,
  * and Enter chooses them.
  */
-import { useId, useRef, useState, type KeyboardEvent } from "react";
+import { useEffect, useId, useRef, useState, type KeyboardEvent } from "react";
 import { Virtualizer, type VirtualizerHandle } from "virtua";
 import type { Colleague } from "../../model/colleagues.ts";
 import { Field } from "../../design/Field.tsx";
@@ -45,13 +45,16 @@ export function PersonSelect({ words, onWords, without = [], onChoose, onRemoveL
     );
     const choices = entries.flatMap((entry) => ("person" in entry ? [entry.person] : []));
     const current = choices[Math.min(at, choices.length - 1)];
+    // The field can be out of sight in a long form.
+    useEffect(() => {
+        if (field.error) input.current?.focus();
+    }, [field.error]);
     const choose = (person: Colleague): void => {
         onChoose(person);
         setAt(0);
         input.current?.focus();
     };
     const press = (event: KeyboardEvent): void => {
-        if (event.nativeEvent.isComposing) return;
         const step = event.key === "ArrowDown" ? 1 : event.key === "ArrowUp" ? -1 : 0;
         if (step !== 0 && choices.length > 0) {
             event.preventDefault();

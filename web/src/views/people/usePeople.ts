@@ -2,7 +2,6 @@
 import { useDeferredValue, useEffect, useMemo, useState } from "react";
 import type { AlphornClient } from "../../client/client.ts";
 import { colleaguesOf } from "../../client/people/colleagues.ts";
-import { People } from "../../client/people/people.ts";
 import type { DirectoryUser } from "../../client/rooms/roomActions.ts";
 import { findColleagues, workLine, type Colleague } from "../../model/colleagues.ts";
 import { useStore } from "../../design/useStore.ts";
@@ -99,12 +98,10 @@ function useUserSearch(words: string): { found: readonly Found[]; query: string 
     return state;
 }
 
-/** Those on duty, the server's directory, and the user with this user id or username. */
+/** Those on duty, and the server's directory. No profile is requested: its address would contain the words, and proxies log addresses. */
 async function searchUsers(client: AlphornClient, words: string, label: string): Promise<readonly Found[]> {
-    const address = client.actions.toUserId(words.toLowerCase());
-    const [found, exact, onDuty] = await Promise.all([
+    const [found, onDuty] = await Promise.all([
         client.actions.searchUsers(words),
-        address ? new People(client.sdk).fetchProfile(address).catch(logged("usePeople", null)) : null,
         words.trim().length > 2
             ? import("../../client/alerts/duties.ts").then(
                   ({ findOnDuty }) => findOnDuty(client, words, (rota) => `${label} ${rota}`),
@@ -112,8 +109,5 @@ async function searchUsers(client: AlphornClient, words: string, label: string):
               )
             : [],
     ]);
-    const others = [...onDuty, ...found.filter((one) => one.id !== address)];
-    return exact && exact.id !== client.session.userId
-        ? [{ id: exact.id, name: exact.name, avatar: exact.avatar }, ...others]
-        : others;
+    return [...onDuty, ...found];
 }

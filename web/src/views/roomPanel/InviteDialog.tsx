@@ -12,37 +12,44 @@ import { useClient } from "../ClientContext.ts";
 import { errorMessage } from "../errorMessage.ts";
 import { ErrorText } from "../ErrorLine.tsx";
 import { PeoplePicker } from "../people/PeoplePicker.tsx";
+import { usePeopleChoice } from "../people/usePeopleChoice.ts";
 import { ROLE_LABELS } from "../people/roles.ts";
 import { useTranslation } from "../useTranslation.ts";
 
 export function InviteDialog({ room, onClose }: { room: RoomDetails; onClose: () => void }) {
     const t = useTranslation();
     const client = useClient();
-    const [chosen, setChosen] = useState<readonly DirectoryUser[]>([]);
-    const [words, setWords] = useState("");
+    const invitees = usePeopleChoice();
     const [busy, setBusy] = useState(false);
     const [error, setError] = useState<string | null>(null);
     const mayInvite = isAllowed(room.powerLevels, client.session.userId, "invite");
-    const typed = words.trim() === "" ? null : client.actions.toUserId(words);
-    const people = [...new Set([...chosen.map((one) => one.id), ...(typed ? [typed] : [])])];
-    const invite = async (): Promise<void> => {
-        setBusy(true);
-        setError(null);
+    const isEmpty = invitees.chosen.length === 0 && invitees.words.trim() === "";
+    const inviteAll = async (people: readonly DirectoryUser[]): Promise<void> => {
         const governance = new RoomSettingsApi(client.sdk, room.id);
-        const results = await Promise.allSettled(people.map((id) => governance.invite(id)));
+        const results = await Promise.allSettled(people.map(({ id }) => governance.invite(id)));
         const failed = results.flatMap((one, index) =>
-            one.status === "rejected" ? [{ id: people[index]!, why: one.reason as unknown }] : [],
+            one.status === "rejected" ? [{ person: people[index]!, why: one.reason as unknown }] : [],
         );
-        setBusy(false);
         if (failed.length === 0) {
             toasts.show({ title: t("details.inviteDone") });
             return onClose();
         }
-        setChosen(failed.map(({ id }) => chosen.find((one) => one.id === id) ?? { id, name: id, avatar: null }));
-        setWords("");
+        invitees.setChosen(failed.map(({ person }) => person));
+        invitees.setWords("");
         setError(
             `${t("details.inviteSome", { count: failed.length })} ${t(errorMessage(toFailure(failed[0]!.why).kind))}`,
         );
+    };
+    const invite = async (): Promise<void> => {
+        setBusy(true);
+        setError(null);
+        try {
+            const people = await invitees.withTyped();
+            if (people) await inviteAll(people);
+        } catch (failure) {
+            setError(t(errorMessage(toFailure(failure).kind)));
+        }
+        setBusy(false);
     };
     return (
         <Dialog
@@ -52,24 +59,14 @@ export function InviteDialog({ room, onClose }: { room: RoomDetails; onClose: ()
             footer={
                 <>
                     <Button onClick={onClose}>{t("shell.cancel")}</Button>
-                    <Button
-                        variant="primary"
-                        disabled={busy || people.length === 0 || !mayInvite}
-                        onClick={() => void invite()}
-                    >
+                    <Button variant="primary" disabled={busy || isEmpty || !mayInvite} onClick={() => void invite()}>
                         {t("details.inviteAct")}
                     </Button>
                 </>
             }
         >
             {mayInvite ? (
-                <PeoplePicker
-                    label={t("rooms.invitePeople")}
-                    chosen={chosen}
-                    onChange={setChosen}
-                    words={words}
-                    onWords={setWords}
-                />
+                <PeoplePicker label={t("rooms.invitePeople")} choice={invitees} />
             ) : (
                 <p>
                     {t("details.mayNotInvite", {

@@ -1,7 +1,6 @@
 /** Starts a direct chat or creates a room. Both are encrypted by default. */
 import { Lock } from "lucide-react";
 import { useRef, useState, type KeyboardEvent } from "react";
-import type { DirectoryUser } from "../../client/rooms/roomActions.ts";
 import { createRoom, type JoinAccess } from "../../client/rooms/createRoom.ts";
 import { Button } from "../../design/Button.tsx";
 import { Dialog } from "../../design/Dialog.tsx";
@@ -11,6 +10,7 @@ import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
 import { openChat } from "../people/openChat.ts";
 import { PeoplePicker } from "../people/PeoplePicker.tsx";
+import { findTyped, usePeopleChoice } from "../people/usePeopleChoice.ts";
 import { PersonSelect } from "../people/PersonSelect.tsx";
 import { useClasses } from "./classRules.ts";
 import { ClassSelect } from "./ClassSelect.tsx";
@@ -63,14 +63,12 @@ function NewMessage({ choice, onClose }: FormProps) {
             await openChat(client, person);
             onClose();
         });
-    /** A user id or username that is not in the list. */
     const openTyped = async (): Promise<void> => {
-        const typed = client.actions.toUserId(words);
-        let exists = false;
-        const check = async (): Promise<void> => {
-            exists = typed !== null && (await client.actions.userExists(typed));
+        let typed: { id: string } | null = null;
+        const find = async (): Promise<void> => {
+            typed = await findTyped(client, words);
         };
-        if (await action.run(check)) open(exists && typed ? { id: typed } : null);
+        if (await action.run(find)) open(typed);
     };
     return (
         <Dialog
@@ -119,8 +117,7 @@ function NewRoom({ choice, onClose }: FormProps) {
     const t = useTranslation();
     const client = useClient();
     const [name, setName] = useState("");
-    const [words, setWords] = useState("");
-    const [chosen, setChosen] = useState<readonly DirectoryUser[]>([]);
+    const invitees = usePeopleChoice();
     const action = useAsyncAction();
     const chosenSpace = useStore(spaceFilter);
     const space = useSpaces().find((one) => one.id === chosenSpace) ?? null;
@@ -132,12 +129,13 @@ function NewRoom({ choice, onClose }: FormProps) {
     const fields = useRef<HTMLDivElement>(null);
     const submit = (): void => {
         if (name.trim() === "") return action.fail("rooms.nameNeeded");
-        const typed = words.trim() === "" ? null : client.actions.toUserId(words);
-        const people = [...new Set([...chosen.map((one) => one.id), ...(typed ? [typed] : [])])];
-        const own = client.sites.getSnapshot()?.own.server;
-        const remote = people.filter((id) => own !== undefined && serverOf(id) !== own);
-        const invite = people.filter((id) => !remote.includes(id));
         void action.run(async () => {
+            const people = (await invitees.withTyped())?.map((one) => one.id);
+            if (!people) return;
+
+            const own = client.sites.getSnapshot()?.own.server;
+            const remote = people.filter((id) => own !== undefined && serverOf(id) !== own);
+            const invite = people.filter((id) => !remote.includes(id));
             const options = { name: name.trim(), invite, encrypted, joinAccess, classId, space: space?.id ?? null };
             const room = await createRoom(client.sdk, { ...options, forAnnouncements });
             void inviteRemote(client, room, remote);
@@ -147,7 +145,7 @@ function NewRoom({ choice, onClose }: FormProps) {
     };
     /** After the name, people are selected. */
     const next = (event: KeyboardEvent): void => {
-        if (event.key !== "Enter" || event.nativeEvent.isComposing) return;
+        if (event.key !== "Enter") return;
         event.preventDefault();
         fields.current?.querySelector<HTMLElement>('input[name="person"]')?.focus();
     };
@@ -189,13 +187,7 @@ function NewRoom({ choice, onClose }: FormProps) {
             {forAnnouncements && <p className="hint">{t("rooms.announcementsHint")}</p>}
             <ClassSelect value={classId} onChange={setClassId} />
             <div className="contents" ref={fields}>
-                <PeoplePicker
-                    label={t("rooms.invitePeople")}
-                    chosen={chosen}
-                    onChange={setChosen}
-                    words={words}
-                    onWords={setWords}
-                />
+                <PeoplePicker label={t("rooms.invitePeople")} choice={invitees} />
             </div>
             <JoinAccessChoice value={joinAccess} onChange={setJoinAccess} space={space?.name ?? null} />
             <label className="row">

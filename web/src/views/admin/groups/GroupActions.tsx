@@ -1,11 +1,11 @@
 /** The dialogs for actions on a group. */
 import { useState } from "react";
 import type { GroupDetails, Person } from "../../../client/admin/admin.ts";
-import type { DirectoryUser } from "../../../client/rooms/roomActions.ts";
 import { Field } from "../../../design/Field.tsx";
 import { useStore } from "../../../design/useStore.ts";
 import { useClient } from "../../ClientContext.ts";
 import { PeoplePicker } from "../../people/PeoplePicker.tsx";
+import { usePeopleChoice } from "../../people/usePeopleChoice.ts";
 import { useTranslation } from "../../useTranslation.ts";
 import { ActionDialog } from "../parts/ActionDialog.tsx";
 import { useAdminApi } from "../parts/useAdminApi.ts";
@@ -92,8 +92,8 @@ function Delete({ details: { group }, onDeleted, onClose }: Props) {
 function AddPeople({ details: { group }, onChanged, onClose }: Props) {
     const t = useTranslation();
     const admin = useAdminApi();
-    const [words, setWords] = useState("");
-    const [chosen, setChosen] = useState<readonly DirectoryUser[]>([]);
+    const people = usePeopleChoice();
+    const { chosen } = people;
     const path = { group_id: group.group_id };
     return (
         <ActionDialog
@@ -103,19 +103,14 @@ function AddPeople({ details: { group }, onChanged, onClose }: Props) {
             doneMessage={t("adminGroups.peopleAdded", { count: chosen.length })}
             asksReason={false}
             disabled={chosen.length === 0}
+            validate={people.confirm}
             run={async () => {
                 const body = { add: chosen.map((one) => one.id) };
                 onChanged(await admin.call("post", "/groups/{group_id}/members", { path, body }));
             }}
             onClose={onClose}
         >
-            <PeoplePicker
-                label={t("adminPeople.search")}
-                chosen={chosen}
-                onChange={setChosen}
-                words={words}
-                onWords={setWords}
-            />
+            <PeoplePicker label={t("adminPeople.search")} choice={people} />
         </ActionDialog>
     );
 }

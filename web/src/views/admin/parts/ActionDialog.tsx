@@ -24,6 +24,8 @@ export interface ActionDialogProps {
     onClose: () => void;
     children?: ReactNode;
     disabled?: boolean;
+    /** Returns false if a field is not right, and shows why. */
+    validate?: () => boolean;
 }
 
 export function ActionDialog({
@@ -39,6 +41,7 @@ export function ActionDialog({
     onClose,
     children,
     disabled,
+    validate = () => true,
 }: ActionDialogProps) {
     const t = useTranslation();
     const form = useId();
@@ -46,7 +49,7 @@ export function ActionDialog({
     const action = useAsyncAction({ toast: true });
     const submit = async (event: FormEvent): Promise<void> => {
         event.preventDefault();
-        if (action.busy || disabled) return;
+        if (action.busy || disabled || !validate()) return;
         if (!(await action.run(() => run(reason.trim() || null), doneMessage))) return;
         onClose();
         onDone?.();

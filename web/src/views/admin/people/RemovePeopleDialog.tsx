@@ -9,6 +9,7 @@ import { useClient } from "../../ClientContext.ts";
 import { ErrorLine, ErrorText } from "../../ErrorLine.tsx";
 import { FormButtons } from "../../FormButtons.tsx";
 import { PeoplePicker } from "../../people/PeoplePicker.tsx";
+import { usePeopleChoice } from "../../people/usePeopleChoice.ts";
 import { useAsyncAction } from "../../useAsyncAction.ts";
 import { useTranslation } from "../../useTranslation.ts";
 import { Progress } from "../import/Progress.tsx";
@@ -19,8 +20,8 @@ export function RemovePeopleDialog({ onClose, onRemoved }: { onClose: () => void
     const admin = useAdminApi();
     const client = useClient();
     const form = useId();
-    const [words, setWords] = useState("");
-    const [chosen, setChosen] = useState<readonly DirectoryUser[]>([]);
+    const people = usePeopleChoice();
+    const { chosen, setChosen } = people;
     const [reason, setReason] = useState("");
     const [done, setDone] = useState<number | null>(null);
     const [refused, setRefused] = useState<readonly DirectoryUser[]>([]);
@@ -33,7 +34,7 @@ export function RemovePeopleDialog({ onClose, onRemoved }: { onClose: () => void
     };
     const submit = async (event: FormEvent): Promise<void> => {
         event.preventDefault();
-        if (action.busy || chosen.length === 0) return;
+        if (action.busy || chosen.length === 0 || !people.confirm()) return;
         const failed: DirectoryUser[] = [];
         let left = [...chosen];
         setRefused([]);
@@ -79,14 +80,7 @@ export function RemovePeopleDialog({ onClose, onRemoved }: { onClose: () => void
         >
             <form id={form} className="stack act-form" onSubmit={(event) => void submit(event)}>
                 <p>{t("adminPeople.closeText")}</p>
-                <PeoplePicker
-                    label={t("adminPeople.search")}
-                    chosen={chosen}
-                    onChange={setChosen}
-                    words={words}
-                    onWords={setWords}
-                    without={[client.session.userId]}
-                />
+                <PeoplePicker label={t("adminPeople.search")} choice={people} without={[client.session.userId]} />
                 <Field
                     label={t("admin.reason")}
                     name="reason"
