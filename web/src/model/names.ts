@@ -77,7 +77,8 @@ function joinLines(text: string): string {
     return text.replace(/(\d)[ \t\r]*\n\s*(?=\d)/g, "$1 ↵ ").replace(/[\t-\r\u0085\u2028\u2029]/g, " ");
 }
 
-function shorten(text: string, most: number): string {
+/** Cuts a text after `most` characters as users see them, and marks the cut. */
+export function shorten(text: string, most: number): string {
     const chars = text.length > most ? graphemes(text) : [];
     return chars.length > most ? `${chars.slice(0, most - 1).join("")}…` : text;
 }

@@ -1,5 +1,5 @@
 /** Polls and their votes, in the format of the specification and the earlier one of MSC3381. Pure. */
-import { cleanName } from "./names.ts";
+import { joinedLines } from "./plainText.ts";
 
 export interface Poll {
     question: string;
@@ -57,14 +57,14 @@ export function pollOf(content: Content): Poll | null {
     const stable = record(content["m.poll"]);
     const start = stable ?? record(content["org.matrix.msc3381.poll.start"]) ?? record(content["m.poll.start"]);
     if (!start) return null;
-    const question = cleanName(textOf(start.question), "", QUESTION_MAX);
+    const question = joinedLines(textOf(start.question), QUESTION_MAX);
     const seen = new Set<string>();
     const answers = (Array.isArray(start.answers) ? start.answers : [])
         .slice(0, ANSWERS_MAX)
         .flatMap((one: unknown) => {
             const answer = record(one);
             const id = answer?.["m.id"] ?? answer?.id;
-            const text = cleanName(textOf(answer), "", ANSWER_MAX);
+            const text = joinedLines(textOf(answer), ANSWER_MAX);
             if (typeof id !== "string" || id === "" || seen.has(id) || text === "") return [];
             seen.add(id);
             return [{ id, text }];

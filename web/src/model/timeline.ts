@@ -1,6 +1,7 @@
 /** A timeline for views: items of the client, and the rows on the screen. Pure. */
 import type { Urgency } from "./compose.ts";
 import type { LinkPreview } from "./linkPreview.ts";
+import { hasMeaningfulMarkup, joinedLines, plainText } from "./plainText.ts";
 import { sameDay } from "./time.ts";
 import { isAlertService } from "./names.ts";
 
@@ -10,16 +11,16 @@ export function withoutTextTricks(text: string): string {
 }
 
 const LINE_SOURCE_MAX = 5000;
+const LINE_MAX = 200;
 
-/** A text on one line. Links to users become their names, spoilers stay hidden, and bold and code lose their marks. */
-export function singleLine(body: string, html: unknown): string {
-    let line = body
+/** A message on one line of at most `most` characters. Links to users become their names, and bold and code lose their marks. */
+export function singleLine(body: string, html: unknown, most = LINE_MAX): string {
+    if (hasMeaningfulMarkup(html)) return joinedLines(plainText(body, html), most);
+
+    const named = body
         .slice(0, LINE_SOURCE_MAX)
         .replace(/\[([^\]\n]{1,80})\]\(https:\/\/matrix\.to\/#\/[^)\s]{1,300}\)/g, "$1");
-    if (typeof html !== "string") return line;
-    for (const [, inner] of html.slice(0, LINE_SOURCE_MAX).matchAll(/<span[^>]*\sdata-mx-spoiler\b[^>]*>([^<]*)/g))
-        if (inner) line = line.replaceAll(inner, "▒▒▒");
-    return line.replace(/(\*\*|`)([^*`\s][^*`\n]*)\1/g, "$2");
+    return joinedLines(typeof html === "string" ? named.replace(/(\*\*|`)([^*`\s][^*`\n]*)\1/g, "$2") : named, most);
 }
 
 export type DeliveryState = "sending" | "waiting" | "sent" | "read" | "refused";

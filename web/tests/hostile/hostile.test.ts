@@ -67,7 +67,9 @@ test.each(Object.entries(HTML))("HTML: %s", (_name, html) => {
                 "role",
                 "tabindex",
                 "aria-label",
+                "dir",
             ]).toContain(name);
+            if (name === "dir") expect(value).toBe("auto");
             if (name === "class") expect(["men", "strange", "spoiler"]).toContain(value);
             if (name === "href")
                 expect(value).toMatch(

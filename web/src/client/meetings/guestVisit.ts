@@ -16,6 +16,7 @@ import { withFailure } from "../request.ts";
 import { personOf } from "../events/eventToItem.ts";
 import { registerGuest } from "../calls/meetingsApi.ts";
 import { admission, persistently } from "./entering.ts";
+import { plainText } from "../../model/plainText.ts";
 import { logged } from "../../model/failureLog.ts";
 
 const MESSAGES_MAX = 200;
@@ -112,10 +113,10 @@ export class GuestVisit extends Store<VisitState> {
             // A message that was not sent stays in the field.
             if (event.getType() !== "m.room.message" || event.status !== null) continue;
             if (event.isRedacted() || event.isRelation("m.replace")) continue;
-            const { msgtype, body } = event.getContent();
+            const { msgtype, body, formatted_body } = event.getContent();
             const isText = ["m.text", "m.notice", "m.emote"].includes(msgtype ?? "") && typeof body === "string";
             const sender = personOf(room, event.getSender() ?? "");
-            messages.push({ id: event.getId() ?? "", sender, text: isText ? body : null });
+            messages.push({ id: event.getId() ?? "", sender, text: isText ? plainText(body, formatted_body) : null });
         }
         this.messages.set(messages.slice(-MESSAGES_MAX));
     };

@@ -3,6 +3,7 @@ import { RoomEvent, type MatrixClient } from "matrix-js-sdk";
 import { cleanName, localpart } from "../../model/names.ts";
 import { Store } from "../../model/store.ts";
 import { request, withFailure, apiPath } from "../request.ts";
+import { joinedLines, plainText } from "../../model/plainText.ts";
 import { messageContent } from "../events/eventToItem.ts";
 import { Failure, isRemoteFailure } from "../failures.ts";
 import { toRoomPreview, type RoomPreview } from "./spaces.ts";
@@ -101,15 +102,15 @@ export class Directory {
         return chunk
             .flatMap((raw) => {
                 const content = raw.type === "m.room.message" ? messageContent(raw.content) : null;
-                const text =
-                    content && "body" in content ? content.body : content && "file" in content ? content.file.name : "";
+                const name = content && "file" in content ? content.file.name : "";
+                const text = content && "body" in content ? plainText(content.body, raw.content.formatted_body) : name;
                 return text
                     ? [
                           {
                               id: raw.event_id,
                               sender: localpart(raw.sender),
                               at: raw.origin_server_ts,
-                              text: text.slice(0, 300),
+                              text: joinedLines(text, 300),
                           },
                       ]
                     : [];

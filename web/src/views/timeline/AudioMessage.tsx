@@ -4,7 +4,7 @@ import { useEffect, useRef, useState, type KeyboardEvent, type MouseEvent } from
 import type { FileInfo, MessageItem } from "../../model/timeline.ts";
 import { waveformBars, formatDuration, canShowAs } from "../../model/files.ts";
 import { useTranslation } from "../useTranslation.ts";
-import { FileCard, FileError, musicIcon, UploadProgress } from "./FileCard.tsx";
+import { FileCard, FileError, musicIcon, UnsupportedFile, UploadProgress } from "./FileCard.tsx";
 import { useFile } from "./useFile.ts";
 
 const SPEEDS = [1, 1.5, 2] as const;
@@ -16,7 +16,9 @@ export function AudioMessage({ file, item, voice }: { file: FileInfo; item: Mess
     const [wanted, setWanted] = useState(false);
     const known = canShowAs("audio", file.mime);
     const { url, failed, gone } = useFile(file, item.txnId, "file", wanted && known);
-    if (!known) return <FileCard file={file} item={item} icon={musicIcon} />;
+    const [brokenUrl, setBrokenUrl] = useState<string | null>();
+    if (!known || url === brokenUrl)
+        return <UnsupportedFile file={file} item={item} icon={musicIcon} notice="rooms.cannotPlay" />;
     const uploading = item.progress !== null && (item.state === "sending" || item.state === "waiting");
     return (
         <>
@@ -29,6 +31,7 @@ export function AudioMessage({ file, item, voice }: { file: FileInfo; item: Mess
                         url={url}
                         file={file}
                         onPlay={() => setWanted(true)}
+                        onError={() => setBrokenUrl(url)}
                         label={t(voice ? "timeline.voice" : "timeline.sound")}
                     />
                 )}
@@ -43,11 +46,14 @@ export function AudioPlayer({
     url,
     file,
     onPlay,
+    onError,
     label,
 }: {
     url: string | null;
     file: Pick<FileInfo, "waveform" | "durationMs">;
     onPlay: () => void;
+    /** The browser cannot decode the file. */
+    onError?: () => void;
     label: string;
 }) {
     const t = useTranslation();
@@ -66,7 +72,7 @@ export function AudioPlayer({
     const toggle = (): void => {
         if (on) return audio.current?.pause();
         start.current = true;
-        if (url) void audio.current?.play();
+        if (url) void audio.current?.play().catch(() => setOn(false));
         else onPlay();
     };
     const seek = (part: number): void => {
@@ -136,6 +142,7 @@ export function AudioPlayer({
                         playing = event.currentTarget;
                         setOn(true);
                     }}
+                    onError={onError}
                     onPause={() => setOn(false)}
                     onEnded={() => {
                         setOn(false);

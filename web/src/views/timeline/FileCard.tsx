@@ -1,6 +1,6 @@
 /** A file attachment, with a button that saves it. */
 import { CircleAlert, Download, FileText, LoaderCircle, Music } from "lucide-react";
-import { useState, type ReactNode } from "react";
+import { useState, type ComponentProps, type ReactNode } from "react";
 import { toFailure } from "../../client/failures.ts";
 import type { FileInfo, MessageItem } from "../../model/timeline.ts";
 import { fileTypeLabel, safeFileName, formatSize } from "../../model/files.ts";
@@ -98,6 +98,23 @@ export function FileCard({
                 </IconButton>
             )}
         </div>
+    );
+}
+
+interface UnsupportedProps extends ComponentProps<typeof FileCard> {
+    notice: "rooms.cannotPlay" | "rooms.cannotShow";
+}
+
+/** A picture, video or sound that this browser cannot decode. */
+export function UnsupportedFile({ notice, ...card }: UnsupportedProps) {
+    const t = useTranslation();
+    return (
+        <>
+            <FileCard {...card} />
+            <p className="unsupported sm muted" role="status">
+                {t(notice)}
+            </p>
+        </>
     );
 }
 

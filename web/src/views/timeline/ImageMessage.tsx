@@ -1,6 +1,6 @@
 /** Images and videos. Their space is reserved, and filled with a blurred preview until they are loaded. */
 import { Play } from "lucide-react";
-import { useEffect, useRef, useState, type ComponentProps } from "react";
+import { useEffect, useRef, useState, type ReactNode } from "react";
 import type { FileInfo, MessageItem } from "../../model/timeline.ts";
 import { displaySize, formatDuration, canShowAs } from "../../model/files.ts";
 import { logged } from "../../model/failureLog.ts";
@@ -8,7 +8,7 @@ import { loadWithRetry } from "../../model/loadWithRetry.ts";
 import { PHONE, useMedia } from "../../design/useMedia.ts";
 import { useRoomId } from "../state/RoomIdContext.ts";
 import { useTranslation } from "../useTranslation.ts";
-import { FileCard, UploadProgress } from "./FileCard.tsx";
+import { FileCard, UnsupportedFile, UploadProgress } from "./FileCard.tsx";
 import { overlay } from "./overlays.ts";
 import { useFile } from "./useFile.ts";
 
@@ -44,10 +44,10 @@ interface Props {
 }
 
 /** Keeps the space of a picture that cannot be shown, so that the text below it stays where it is. */
-function NoPicture({ height, ...card }: ComponentProps<typeof FileCard> & { height: number }) {
+function NoPicture({ height, children }: { height: number; children: ReactNode }) {
     return (
         <div className="no-picture" style={{ minHeight: height }}>
-            <FileCard {...card} />
+            {children}
         </div>
     );
 }
@@ -59,10 +59,20 @@ export function ImageMessage({ file, item, threadId }: Props) {
     const showable =
         canShowAs("image", file.mime) && (file.thumbnail?.url != null || (file.sizeBytes ?? 0) < LARGEST_SHOWN_BYTES);
     const { url, failed, gone } = useFile(file, item.txnId, "small", showable);
-    const [broken, setBroken] = useState(false);
+    const [brokenUrl, setBrokenUrl] = useState<string>();
+    if (!canShowAs("image", file.mime)) return <UnsupportedFile file={file} item={item} notice="rooms.cannotShow" />;
     if (!showable) return <FileCard file={file} item={item} gone={gone} />;
     const box = displaySize(file.width, file.height, phone ? SIZE_MAX_PHONE : SIZE_MAX);
-    if (broken || failed) return <NoPicture file={file} item={item} gone={gone} height={box.height} />;
+    if (failed || url === brokenUrl)
+        return (
+            <NoPicture height={box.height}>
+                {failed ? (
+                    <FileCard file={file} item={item} gone={gone} />
+                ) : (
+                    <UnsupportedFile file={file} item={item} notice="rooms.cannotShow" />
+                )}
+            </NoPicture>
+        );
     const caption = item.content.type === "image" ? item.content.caption : null;
     return (
         <button
@@ -81,7 +91,7 @@ export function ImageMessage({ file, item, threadId }: Props) {
                     alt={caption ?? file.name}
                     width={box.width}
                     height={box.height}
-                    onError={() => setBroken(true)}
+                    onError={() => setBrokenUrl(url)}
                 />
             )}
             <Uploading item={item} />
@@ -93,13 +103,22 @@ export function ImageMessage({ file, item, threadId }: Props) {
 export function Sticker({ file, item }: Omit<Props, "threadId">) {
     const showable = (file.sizeBytes ?? 0) < LARGEST_SHOWN_BYTES;
     const { url, failed, gone } = useFile(file, item.txnId, "file", showable);
-    const [broken, setBroken] = useState(false);
+    const [brokenUrl, setBrokenUrl] = useState<string>();
     if (!showable) return <FileCard file={file} item={item} gone={gone} />;
     const box = displaySize(file.width ?? STICKER_PX, file.height ?? STICKER_PX, STICKER_SIZE);
-    if (broken || failed) return <NoPicture file={file} item={item} gone={gone} height={box.height} />;
+    if (failed || url === brokenUrl)
+        return (
+            <NoPicture height={box.height}>
+                {failed ? (
+                    <FileCard file={file} item={item} gone={gone} />
+                ) : (
+                    <UnsupportedFile file={file} item={item} notice="rooms.cannotShow" />
+                )}
+            </NoPicture>
+        );
     return (
         <span className="sticker" style={box}>
-            {url && <img src={url} alt={file.name} title={file.name} onError={() => setBroken(true)} />}
+            {url && <img src={url} alt={file.name} title={file.name} onError={() => setBrokenUrl(url)} />}
         </span>
     );
 }
@@ -119,10 +138,19 @@ export function VideoMessage({ file, item }: Props) {
     const showable = canShowAs("video", file.mime);
     const poster = useFile(file, item.txnId, "small", showable && file.thumbnail?.url != null);
     const { url, failed, gone } = useFile(file, item.txnId, "file", play);
-    const [broken, setBroken] = useState(false);
-    if (!showable) return <FileCard file={file} item={item} gone={gone} />;
+    const [brokenUrl, setBrokenUrl] = useState<string>();
+    if (!showable) return <UnsupportedFile file={file} item={item} notice="rooms.cannotPlay" />;
     const box = displaySize(file.width, file.height, phone ? SIZE_MAX_PHONE : SIZE_MAX);
-    if (broken || failed) return <NoPicture file={file} item={item} gone={gone} height={box.height} />;
+    if (failed || url === brokenUrl)
+        return (
+            <NoPicture height={box.height}>
+                {failed ? (
+                    <FileCard file={file} item={item} gone={gone} />
+                ) : (
+                    <UnsupportedFile file={file} item={item} notice="rooms.cannotPlay" />
+                )}
+            </NoPicture>
+        );
     if (url)
         return (
             <video
@@ -132,7 +160,9 @@ export function VideoMessage({ file, item }: Props) {
                 poster={poster.url ?? undefined}
                 controls
                 autoPlay
-                onError={() => setBroken(true)}
+                // Without a decoder for the picture, as often for HEVC, browsers play the sound and report no error.
+                onLoadedData={(event) => event.currentTarget.videoWidth === 0 && setBrokenUrl(url)}
+                onError={() => setBrokenUrl(url)}
             />
         );
     return (

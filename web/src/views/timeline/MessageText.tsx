@@ -3,6 +3,7 @@ import { memo, useEffect, useMemo, useReducer, useState } from "react";
 import { Button } from "../../design/Button.tsx";
 import { useClient } from "../ClientContext.ts";
 import { linksIn } from "../../model/permalink.ts";
+import { plainText } from "../../model/plainText.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { useRoomId } from "../state/RoomIdContext.ts";
 import { linkAttributes, followLink, revealSpoiler } from "./links.ts";
@@ -42,12 +43,12 @@ export const MessageText = memo(function MessageText({ body, html }: { body: str
     const long = (html ?? body).length > LONG_CHARACTERS || (body.match(/\n/g)?.length ?? 0) > LONG_LINES;
     const folded = long && !open ? " folded" : "";
     const rich = safe !== null && safe.trim() !== "";
+    const text = rich ? body : plainText(body, html);
     return (
         <>
             {rich ? (
                 <div
                     className={`html${folded}`}
-                    dir="auto"
                     onClick={(event) => revealSpoiler(event) || followLink(event, roomId, client.rooms)}
                     onKeyDown={(event) => event.key === "Enter" && revealSpoiler(event)}
                     // biome-ignore lint/security/noDangerouslySetInnerHtml: sanitised above; the only place that shows HTML of others
@@ -55,7 +56,7 @@ export const MessageText = memo(function MessageText({ body, html }: { body: str
                 />
             ) : (
                 <p className={`plain${folded}`} dir="auto" onClick={(event) => followLink(event, roomId, client.rooms)}>
-                    {withLinks(folded ? body.slice(0, LONG_CHARACTERS) : body)}
+                    {withLinks(folded ? text.slice(0, LONG_CHARACTERS) : text)}
                 </p>
             )}
             {folded && (

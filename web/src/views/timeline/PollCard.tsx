@@ -30,7 +30,7 @@ function Card({ votes, ready }: { votes: PollVotes; ready: boolean }) {
     const view = useStore(votes);
     const { poll } = votes;
     const several = poll.maxSelections > 1;
-    const shown = view.ended || (poll.disclosed && view.mine.length > 0);
+    const shown = view.ended || poll.disclosed;
     const best = Math.max(1, ...view.counts.values());
     const choose = (id: string): void => {
         const has = view.mine.includes(id);

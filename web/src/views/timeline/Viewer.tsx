@@ -10,6 +10,7 @@ import { IconButton } from "../../design/Button.tsx";
 import { Name } from "../../design/Name.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
+import { showError } from "../showError.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { saveFile } from "./saveFile.ts";
 import { useFile } from "./useFile.ts";
@@ -46,6 +47,7 @@ export default function Viewer({ roomId, threadId, eventId, file, onClose }: Pro
     const [now, setNow] = useState(eventId);
     const [zoom, setZoom] = useState(0);
     const [moved, setMoved] = useState({ x: 0, y: 0 });
+    const [brokenUrls, setBrokenUrls] = useState<readonly string[]>([]);
     const at = pictures.findIndex((item) => item.eventId === now);
     const item = pictures[at];
     const shown = item?.content.type === "image" ? item.content.file : file;
@@ -75,11 +77,11 @@ export default function Viewer({ roomId, threadId, eventId, file, onClose }: Pro
         if (zoom > 0 && event.buttons === 1) setMoved({ x: moved.x + event.movementX, y: moved.y + event.movementY });
     };
     const save = (): void =>
-        void client.files.blob(shown, item?.txnId ?? null).then(
-            (blob) => saveFile(blob, safeFileName(shown.name)),
-            () => undefined,
-        );
-    const url = whole.url ?? small.url;
+        void client.files
+            .blob(shown, item?.txnId ?? null)
+            .then((blob) => saveFile(blob, safeFileName(shown.name)), showError);
+    const url = [whole.url, small.url].find((one) => one !== null && !brokenUrls.includes(one));
+    const isUnsupported = whole.url !== null && brokenUrls.includes(whole.url);
     return (
         <Base.Root open onOpenChange={(open) => !open && onClose()}>
             <Base.Portal>
@@ -128,6 +130,7 @@ export default function Viewer({ roomId, threadId, eventId, file, onClose }: Pro
                                 src={url}
                                 alt={shown.name}
                                 draggable={false}
+                                onError={() => setBrokenUrls([...brokenUrls, url])}
                                 style={
                                     scrolling ?? {
                                         transform: `translate(${moved.x}px, ${moved.y}px) scale(${ZOOMS[zoom]})`,
@@ -135,8 +138,12 @@ export default function Viewer({ roomId, threadId, eventId, file, onClose }: Pro
                                 }
                             />
                         )}
-                        {whole.failed && !small.url && <p>{t("timeline.fileFailed")}</p>}
                     </div>
+                    {(whole.failed || isUnsupported) && (
+                        <p className="problem" role="status">
+                            {t(isUnsupported ? "rooms.cannotShow" : "timeline.fileFailed")}
+                        </p>
+                    )}
                     {at > 0 && (
                         <IconButton label={t("timeline.previousPicture")} className="turn left" onClick={() => go(-1)}>
                             <ChevronLeft className="i l" aria-hidden="true" />

@@ -2,6 +2,7 @@
 import DOMPurify from "dompurify";
 import { cleanName } from "../../model/names.ts";
 import { linksIn } from "../../model/permalink.ts";
+import { effectsOfStyle } from "../../model/plainText.ts";
 import { withoutTextTricks } from "../../model/timeline.ts";
 import { linkAttributes } from "./links.ts";
 import { mergeCells } from "./mergedCells.ts";
@@ -28,6 +29,7 @@ const TAGS = [
     "strong",
     "em",
     "s",
+    "strike",
     "code",
     "hr",
     "br",
@@ -56,6 +58,30 @@ type NameOf = (userId: string) => string | null;
 /** Set during each call, because the hook below has no parameters. */
 let nameOf: NameOf = () => null;
 let spoilerLabel = "";
+
+purify.addHook("uponSanitizeElement", (node) => {
+    const style = (node as Element).getAttribute?.("style");
+    if (style) keepMeaning(node as Element, style);
+});
+
+/** Styles are dropped. Those that cross a text out, raise or lower it become elements first. */
+function keepMeaning(element: Element, style: string): void {
+    const effects = effectsOfStyle(style);
+
+    // Nothing may stand between a table and its cells.
+    if (element.matches("table, thead, tbody, tfoot, tr")) {
+        if (!effects.includes("del")) return;
+        for (const part of element.children)
+            part.setAttribute("style", `text-decoration: line-through; ${part.getAttribute("style") ?? ""}`);
+        return;
+    }
+
+    for (const effect of effects) {
+        const wrapper = element.ownerDocument.createElement(effect);
+        wrapper.append(...element.childNodes);
+        element.append(wrapper);
+    }
+}
 
 purify.addHook("afterSanitizeAttributes", (node) => {
     const reason = (node as Element).getAttribute?.(SPOILER);
@@ -139,6 +165,8 @@ export function sanitise(html: string, names: NameOf = () => null, hiddenWords =
             // A wide one scrolls.
             table.tabIndex = 0;
         }
+        // For the side of bullets and the order of columns. The style sheet chooses the direction of each line.
+        for (const block of clean.querySelectorAll("ul, ol, blockquote, table")) block.setAttribute("dir", "auto");
         const box = document.createElement("div");
         box.append(clean);
         // Characters that change the text direction may have been written as entities.
