@@ -1,4 +1,4 @@
-import type { Room } from "matrix-js-sdk";
+import { MatrixEvent, type Room } from "matrix-js-sdk";
 import { expect, test } from "vitest";
 import type { InboxEntry } from "../src/client/alerts/api.ts";
 import { countUnseen, messagesOf } from "../src/client/alerts/notices.ts";
@@ -22,7 +22,12 @@ function unread(...texts: string[]) {
     const events = texts.map((body) => {
         const [notice, id] = body.split(" ");
         const content = { body, "io.alphorn.alert": id && { id, notice } };
-        return { id: body, kind: "message", at: 1, event: { getSender: () => SERVICE, getContent: () => content } };
+        return {
+            id: body,
+            kind: "message",
+            at: 1,
+            event: new MatrixEvent({ type: "m.room.message", sender: SERVICE, content }),
+        };
     });
     const history = { room: roomOf(SERVICE), news: { all: [{ events }] } } as unknown as RoomHistory;
 

@@ -3,6 +3,7 @@ import { createClient, type IEvent, type MatrixClient } from "matrix-js-sdk";
 import { logger } from "matrix-js-sdk/lib/logger.js";
 import { SyncApi } from "matrix-js-sdk/lib/sync.js";
 import { Histories } from "../src/client/history/histories.ts";
+import { MessageSource } from "../src/client/history/messageSource.ts";
 import { Reading } from "../src/client/history/reading.ts";
 import type { RoomHistory } from "../src/client/history/roomHistory.ts";
 import { Unread } from "../src/client/history/unread.ts";
@@ -20,16 +21,25 @@ export class FakeRoom {
     readonly requests: string[] = [];
     /** Pages omit these. */
     isHidden: (event: Raw) => boolean = () => false;
+    /** The next sync has these as the changes in its gap. */
+    changes: { events?: Raw[]; limited?: boolean } | undefined;
+    isOffline = false;
     /** Added to each page. */
     extra: object = {};
     readonly client: MatrixClient;
     readonly histories: Histories;
+    readonly messageSource: MessageSource;
     readonly unread: Unread;
     readonly reading: Reading;
     #syncedTo: number | null = null;
 
     constructor(private readonly members = 2) {
-        const fetchFn = async (url: unknown): Promise<Response> => Response.json(this.#respond(new URL(String(url))));
+        const fetchFn = async (url: unknown): Promise<Response> => {
+            if (this.isOffline) throw new TypeError("no network");
+            const answer = this.#respond(new URL(String(url)));
+
+            return answer ? Response.json(answer) : Response.json({ errcode: "M_NOT_FOUND" }, { status: 404 });
+        };
 
         this.client = createClient({
             baseUrl: "http://x",
@@ -40,6 +50,7 @@ export class FakeRoom {
         });
         this.client.clientRunning = true;
         this.histories = new Histories(this.client, () => null);
+        this.messageSource = new MessageSource(this.client, this.histories);
         this.unread = new Unread(this.client, this.histories);
         this.reading = new Reading(this.client, this.histories, this.unread, (event) => event.isDecryptionFailure());
     }
@@ -58,6 +69,24 @@ export class FakeRoom {
         return event.event_id;
     }
 
+    /** Like the server, it adds the edit to its message. */
+    edit(id: string, body: string, more: Raw = {}): string {
+        const relation = { rel_type: "m.replace", event_id: id };
+        const edit = this.add({ "m.new_content": { msgtype: "m.text", body }, "m.relates_to": relation }, more);
+        const message = this.events[Number(id.slice(1))];
+        if (message && !more.sender) message.unsigned = { "m.relations": { "m.replace": this.events.at(-1) } };
+
+        return edit;
+    }
+
+    delete(id: string): string {
+        const deletion = this.add({}, { type: "m.room.redaction", content: { redacts: id } });
+        const unsigned = { redacted_because: this.events.at(-1) };
+        Object.assign(this.events[Number(id.slice(1))]!, { content: {}, unsigned });
+
+        return deletion;
+    }
+
     fill(count: number, content: object = {}, more: Raw = {}): void {
         for (let added = 0; added < count; added++) this.add(content, more);
     }
@@ -73,24 +102,26 @@ export class FakeRoom {
                 limited: from > (since ?? 0),
                 prev_batch: `t${from}`,
             },
+            "io.alphorn.changes": structuredClone(this.changes),
             ephemeral: { events: read ? [receipt] : [] },
             summary: { "m.joined_member_count": this.members },
         };
         const api = new SyncApi(this.client, {}, { logger }) as unknown as typeof syncPrototype;
 
         this.#syncedTo = end;
+        this.changes = undefined;
         await api.processSyncResponse(
             { oldSyncToken: since === null ? undefined : `t${since}` },
             { next_batch: `t${end}`, rooms: { join: { [ROOM]: part } } },
         );
     }
 
-    #respond({ pathname, searchParams: query, search }: URL): object {
+    #respond({ pathname, searchParams: query, search }: URL): object | undefined {
         const [kind, id] = decodeURIComponent(pathname).split(`${ROOM}/`)[1]!.split("/");
         const number = Number(id?.slice(1));
         this.requests.push(decodeURIComponent(`${pathname}${search}`));
 
-        if (kind === "event") return structuredClone(this.events[number]!);
+        if (kind === "event") return structuredClone(this.events[number]);
         if (kind === "context")
             return { event: structuredClone(this.events[number]), start: `t${number}`, end: `t${number + 1}` };
         if (kind !== "messages" && kind !== "relations") return {};
@@ -103,7 +134,7 @@ export class FakeRoom {
             (kind === "messages" || isReply(event));
         const isBack = query.get("dir") === "b";
         const chunk: Raw[] = [];
-        let at = Number(query.get("from")!.slice(1));
+        let at = Number(query.get("from")?.slice(1) ?? this.events.length);
         for (let left = Number(query.get("limit")); left > 0 && at !== (isBack ? 0 : this.events.length);) {
             const event = this.events[isBack ? --at : at++]!;
             if (isWanted(event)) left--;

@@ -3,7 +3,8 @@
 import { createClient, MatrixEvent, Room } from "matrix-js-sdk";
 import { expect, test } from "vitest";
 import { eventToItem } from "../src/client/events/eventToItem.ts";
-import { previewOf } from "../src/client/events/preview.ts";
+import { Histories } from "../src/client/history/histories.ts";
+import { MessageSource } from "../src/client/history/messageSource.ts";
 import { priorityOf } from "../src/client/events/priority.ts";
 import { ReactionIndex } from "../src/client/events/reactionIndex.ts";
 
@@ -43,7 +44,7 @@ test("messages, previews, receipts and reactions of ignored users are hidden unt
     reactions.add(event("m.reaction", { "m.relates_to": { rel_type: "m.annotation", event_id: "$x", key: "👍" } }));
     const shown = (): unknown[] => [
         eventToItem(client, room, message) !== null,
-        previewOf(message, "@me:localhost", room) !== null,
+        new MessageSource(client, new Histories(client, () => null)).messageOf(room, message) !== null,
         reactions.reactionsOf("$x", "@me:localhost", new Set(), [], client.getIgnoredUsers()).length,
         // State events of ignored users are shown.
         eventToItem(client, room, left) !== null,

@@ -69,11 +69,11 @@ test("an edit that adds a mention leads to its message, however old", async () =
 
     await expect.poll(() => room.unread.of(room.history).mentions.map(({ id }) => id)).toEqual(["$5"]);
 
-    const aroundIt = { events: [room.history.held.find("$5")!], before: "t5", after: "t6" };
-    room.reading.markSeen(room.history, MAIN, aroundIt, new Set(["$5"]));
+    const corrected = room.reading.markEditsSeen(room.history, MAIN, ["$5"]);
+    room.reading.markSeen(room.history, MAIN, room.history.news.live, new Set(corrected));
 
     expect(room.unread.of(room.history).mentions).toEqual([]);
-    await expect.poll(() => receiptsOf(room)).toEqual(["m.read.private/$300"]);
+    await expect.poll(() => receiptsOf(room)).toEqual(["m.read/$300"]);
 });
 
 test("in a large room, reactions are not loaded, and a mark on one is still found", async () => {

@@ -13,6 +13,7 @@ import { isSilentPush } from "../src/model/push.ts";
 const message: IncomingMessage = {
     roomId: "!a",
     roomName: "Ward 4B",
+    at: 1,
     eventId: "$1",
     sender: { id: "@b:x", name: "Beat" },
     direct: false,

@@ -2,6 +2,8 @@
 import { SyncState, type MatrixClient } from "matrix-js-sdk";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { RoomListCache, readRoomListCache } from "../src/client/rooms/roomListCache.ts";
+import { Histories } from "../src/client/history/histories.ts";
+import { MessageSource } from "../src/client/history/messageSource.ts";
 import { RoomList } from "../src/client/rooms/roomList.ts";
 import type { SpaceInfo } from "../src/client/rooms/spaces.ts";
 import type { Vault } from "../src/client/session/vault.ts";
@@ -73,10 +75,12 @@ test("only a complete list is stored, and only for its user", async () => {
         ["!b", []],
     ]);
     expect(seen.spaces[0]!.descendants).toEqual(descendants);
-    expect(await readRoomListCache(kept, "@other:b")).toEqual({ rooms: [], spaces: [] });
     const written = kept.held.get("last-visit")!;
+    expect(await readRoomListCache(kept, "@other:b")).toEqual({ rooms: [], spaces: [] });
     kept.held.set("last-visit", written.replace("roomListCache", "roomListCache-of-another-version"));
     expect(await readRoomListCache(kept, ME)).toEqual({ rooms: [], spaces: [] });
+    // It can have previews of messages.
+    expect(kept.held.has("last-visit")).toBe(false);
 
     // Several changes are written once. `flush` writes immediately, and nothing is written after `stop`.
     const put = vi.spyOn(kept, "put");
@@ -130,7 +134,7 @@ function list(early: readonly RoomSummary[]) {
         getIgnoredUsers: () => [],
         isUserIgnored: () => false,
     } as unknown as MatrixClient;
-    const rooms = new RoomList(client, null, null);
+    const rooms = new RoomList(client, null, null, new MessageSource(client, new Histories(client, () => null)));
     rooms.showCached(early);
     rooms.start();
     return {

@@ -112,7 +112,10 @@ test("no sync asks for the presence of a crowd, and only a waiting one for many 
         const options = { filter: JSON.stringify({ room: { timeline: { limit: 20 } } }) };
         return JSON.parse(internals.syncPrototype.getSyncParams.call(sync as never, options, null).filter ?? "");
     };
-    const filter = (limit: number) => ({ room: { timeline: { limit } }, "io.alphorn.presence_members_max": 500 });
+    const filter = (limit: number) => ({
+        room: { timeline: { limit, "io.alphorn.changes": true } },
+        "io.alphorn.presence_members_max": 500,
+    });
 
     expect([null, "CATCHUP", "SYNCING"].map(filterIn)).toEqual([20, 20, 200].map(filter));
 });

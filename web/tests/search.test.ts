@@ -38,7 +38,7 @@ test("all words have to match, ignoring accents; the newest messages come first"
 
 test("edits replace texts, deleted messages stay away, and other users cannot edit, in any order", () => {
     const index = new MessageIndex();
-    index.add(doc("1", "second words", { at: 50, edit: 50 }));
+    index.add(doc("1", "second words", { at: 1, edit: 50 }));
     index.add(doc("1", "first words", { at: 1 }));
     expect(ask(index, "first")).toEqual([]);
     expect(index.find({ words: "second", room: null, since: 0, limit: 1 }).hits[0]).toMatchObject({ at: 1, edit: 50 });

@@ -135,13 +135,11 @@ test("encryption of a room is set up before something is encrypted for it, other
     expect(done.at(-1)).toBe("encrypt !other");
 });
 
-test("neither disappearing messages nor typing users are stored", () => {
+test("neither previews nor typing users are stored", () => {
     const room = {
         id: "!a",
         typing: ["Anna"],
         preview: { kind: "text", text: "secret", sender: "Beat", own: false },
     } as unknown as RoomSummary;
-    const [plain, fleeting] = cacheableRooms([room, { ...room, disappearing: true }]);
-    expect(plain).toMatchObject({ typing: [], preview: { text: "secret" } });
-    expect(fleeting!.preview).toBeNull();
+    expect(cacheableRooms([room])).toMatchObject([{ typing: [], preview: null }]);
 });

@@ -117,7 +117,7 @@ test("the deletion of an edit brings back the version before it", async () => {
     room.add({}, { type: "m.room.redaction", content: { redacts: third } });
     await room.sync(LIVE);
 
-    expect(textOf(window, "$0")).toBe("second");
+    await expect.poll(() => textOf(window, "$0")).toBe("second");
 });
 
 test("a message stays when its only edit is deleted, or is not by its author", async () => {
@@ -129,7 +129,7 @@ test("a message stays when its only edit is deleted, or is not by its author", a
     await room.sync(LIVE);
 
     expect(numbers(window)).toEqual([0, 1, 2, 3, 4, 5]);
-    expect([textOf(window, "$0"), textOf(window, "$1")]).toEqual(["0", "1"]);
+    await expect.poll(() => [textOf(window, "$0"), textOf(window, "$1")]).toEqual(["0", "1"]);
 });
 
 test("a deletion that the server could not check has no effect", async () => {

@@ -2,14 +2,26 @@ import { describe, expect, test } from "vitest";
 import { entriesSeen, EVERYWHERE, MAIN, tally, type Entry, type Situation } from "../src/model/history/unread.ts";
 import { formatCount, nextUnreadRoom, type RoomSummary } from "../src/model/roomSummary.ts";
 
-/** "a" is a message, "a/r" a reply in thread r. A prefix makes it: "@" a mention, ">" own, "?" undecrypted, "+" without a row. */
+/** "a" is a message, "a/r" a reply in thread r. A prefix makes it: "@" a mention, ">" own, "?" undecrypted, "+" without a row,
+ * "!" seen. "e~a" edits a, and "e=a" adds a mention to it. */
 function entries(text: string): Entry[] {
     return text.split(" ").map((word, at) => {
-        const [, prefix = "", id = "", scope = MAIN, edited] = /^(\W*)(\w+)(?:\/(\w+))?(?:=(\w+))?$/.exec(word)!;
+        const [, prefix = "", id = "", scope = MAIN, edited, corrects = null] =
+            /^(\W*)(\w+)(?:\/(\w+))?(?:=(\w+))?(?:~(\w+))?$/.exec(word)!;
         const kind = ({ ">": "own", "?": "undecrypted", "+": "other" } as const)[prefix] ?? "message";
         const mention = edited ?? (prefix === "@" ? id : null);
 
-        return { id, at, scope, kind, mention, precedesMembership: id === "join", canCarryMark: true };
+        return {
+            id,
+            at,
+            scope,
+            kind,
+            mention,
+            corrects,
+            isSeen: prefix === "!",
+            precedesMembership: id === "join",
+            canCarryMark: true,
+        };
     });
 }
 
@@ -27,7 +39,6 @@ function count(text: string, marks: string, more: Partial<Situation<Entry>> = {}
         }),
         server: { scopes: new Map(), mentions: 0 },
         isMuted: false,
-        expiredBefore: -Infinity,
         isBudgetSpent: false,
         ...more,
     });
@@ -54,8 +65,16 @@ describe("what is unread", () => {
         expect(count(text, marks)).toMatchObject({ ids: unread, open: [], needsOlder: false });
     });
 
-    test("expired messages do not count", () => {
-        expect(count("a b c", "", { expiredBefore: 2 }).ids).toBe("c");
+    test.each([
+        ["a b +fix~a", "b", "fix"],
+        ["a +fix~a b", "a", "fix b"],
+        ["a +fix~a b", "b", ""],
+        ["a b +fix~b", "a", "b"],
+        ["a !b +fix~b", "a", "b fix"],
+        ["a +fix~unloaded", "a", "fix"],
+        ["r x/r +fix/r~x", "r x/r", "fix"],
+    ])("an edit is news if its message was read: %s, read up to %s: %s", (text, marks, unread) => {
+        expect(count(text, marks).ids).toBe(unread);
     });
 });
 
@@ -106,6 +125,9 @@ test.each([
     ["a b +edit", 1, "a", ""],
     ["a b +edit=a", 0, "b", "b"],
     ["a b +edit", 1, "b", "edit"],
+    ["a b +fix~a c", 0, "c", "b"],
+    ["a b +fix~b c", 0, "c", "b fix c"],
+    ["a !b +fix~b c", 0, "c", "b"],
 ])("in %s, read up to index %d, seeing %s reads: %s", (text, read, seen, covered) => {
     const found = entriesSeen(entries(text), MAIN, read, new Set(seen.split(" ")));
 

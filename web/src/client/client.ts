@@ -4,6 +4,7 @@ import { loadWithRetry } from "../model/loadWithRetry.ts";
 import { WritableStore } from "../model/store.ts";
 import { Account } from "./session/account.ts";
 import { Histories } from "./history/histories.ts";
+import { MessageSource } from "./history/messageSource.ts";
 import { Reading } from "./history/reading.ts";
 import { Unread } from "./history/unread.ts";
 import { IncomingMessages } from "./notifications/incomingMessages.ts";
@@ -11,7 +12,7 @@ import { uploadDeviceKeys } from "./sdk/deviceKeyUpload.ts";
 import { Devices } from "./session/devices.ts";
 import { Drafts } from "./messages/drafts.ts";
 import { eventSender } from "./messages/sendEvent.ts";
-import { fetchServerLifetimes } from "./events/messageLifetime.ts";
+import { followLifetimes, restoreLifetimes } from "./compliance/lifetimes.ts";
 import { Messages } from "./messages/messages.ts";
 import { Polls } from "./messages/polls.ts";
 import { MessageFiles } from "./media/messageFiles.ts";
@@ -28,9 +29,11 @@ import { Reauthentication } from "./session/reauthentication.ts";
 import { fetchRecentRooms } from "./rooms/recentRooms.ts";
 import { RoomActions } from "./rooms/roomActions.ts";
 import { RoomList } from "./rooms/roomList.ts";
+import { IndexBacklog } from "./search/indexBacklog.ts";
 import { SecretStorageKeys } from "./encryption/secretStorageKeys.ts";
 import { Security } from "./encryption/security.ts";
 import { deleteSession, openVault, type Session } from "./session/session.ts";
+import { OwnProfileStore } from "./session/ownProfile.ts";
 import { fetchSignInOptions } from "./session/signInOptions.ts";
 import { TokenRefresher } from "./session/tokenRefresher.ts";
 import { prioritiseRoom, processSyncInChunks } from "./sdk/syncChunks.ts";
@@ -49,7 +52,6 @@ import { ProfileLanguage } from "./people/profileLanguage.ts";
 
 logErrorsOnly();
 
-const HOUR_MS = 3_600_000;
 const CRYPTO_PREFIX = "alphorn-crypto";
 const SYNC_STORE = "alphorn-sync";
 const CLEAR_TIMEOUT_MS = 8_000;
@@ -60,12 +62,6 @@ const INITIAL_SYNC_LIMIT_MANY_ROOMS = 4;
 const MANY_ROOMS = 200;
 /** How often the client checks whether a full device has free space again. */
 const STORAGE_RETRY_MS = 4_000;
-
-export interface OwnProfile {
-    id: string;
-    name: string;
-    avatar: string | null;
-}
 
 interface Unsent {
     key: string;
@@ -83,6 +79,8 @@ function createSyncStore(): sdk.IndexedDBStore {
 export class AlphornClient {
     readonly sdk: sdk.MatrixClient;
     readonly histories: Histories;
+    readonly messageSource: MessageSource;
+    readonly indexBacklog: IndexBacklog;
     readonly unread: Unread;
     readonly reading: Reading;
     readonly rooms: RoomList;
@@ -94,7 +92,7 @@ export class AlphornClient {
     keyring!: Keyring;
     messages!: Messages;
     polls!: Polls;
-    readonly me: WritableStore<OwnProfile>;
+    readonly me: OwnProfileStore;
     readonly profileLanguage = new ProfileLanguage((name, value) => this.account.setProfileField(name, value));
     readonly reauthentication: Reauthentication;
     readonly security: Security;
@@ -127,7 +125,6 @@ export class AlphornClient {
     readonly #lifetime = new AbortController();
     /** Aborted when this page no longer uses the session. */
     readonly stopped = this.#lifetime.signal;
-    #hourlyTimer: ReturnType<typeof setInterval> | undefined;
     readonly #onEnded: (forNow: boolean) => void;
     #roomListCache: RoomListCache | null = null;
     #starting: Promise<void> | null = null;
@@ -159,11 +156,13 @@ export class AlphornClient {
             session.refreshToken ? new TokenRefresher(session, (token) => this.sdk.setAccessToken(token)) : null,
         );
         this.histories = new Histories(this.sdk, () => continuity.session.getSnapshot()?.liveWriter ?? null);
+        this.messageSource = new MessageSource(this.sdk, this.histories);
+        this.indexBacklog = new IndexBacklog(this.sdk, this.messageSource);
         this.unread = new Unread(this.sdk, this.histories);
         this.reading = new Reading(this.sdk, this.histories, this.unread, (event) =>
             this.keyring.missing.holdsReceipt(event),
         );
-        this.rooms = new RoomList(this.sdk, this.histories, this.unread);
+        this.rooms = new RoomList(this.sdk, this.histories, this.unread, this.messageSource);
         this.spaces = new SpacesStore(this.sdk);
         this.sites = new Sites(this.sdk);
         this.media = new Media(this.sdk);
@@ -183,7 +182,7 @@ export class AlphornClient {
         );
         this.incomingMessages = new IncomingMessages(
             this.sdk,
-            this.histories,
+            this,
             (roomId) => this.rooms.find(roomId)?.kind === "person",
         );
         this.notificationSettings = new NotificationSettings(this.sdk);
@@ -193,11 +192,7 @@ export class AlphornClient {
         this.account = new Account(this.sdk, this.reauthentication, (seen) =>
             this.me.set({ ...this.me.getSnapshot(), ...seen }),
         );
-        this.me = new WritableStore<OwnProfile>({
-            id: session.userId,
-            name: session.userId.slice(1).split(":")[0]!,
-            avatar: null,
-        });
+        this.me = new OwnProfileStore(this.sdk);
     }
 
     /** Deletes what an earlier session left on this device. */
@@ -215,9 +210,11 @@ export class AlphornClient {
             Drafts.open(vault),
             SessionOutbox.open(this.continuity, this.session),
             readRoomListCache(vault, this.session.userId),
+            restoreLifetimes(this.session, this.stopped),
         ]);
         this.drafts = drafts;
         this.outbox = outbox;
+        this.messageSource.follow(outbox);
         if (this.session.fresh) this.#readStartDocument();
         else this.rooms.showCached(seen.rooms);
         this.spaces.showCached(seen.spaces);
@@ -244,7 +241,7 @@ export class AlphornClient {
 
     /** On a new device, lists the most recent rooms until the first sync. Returns false if it has listed none. */
     async showRecentRooms(): Promise<boolean> {
-        const rooms = await fetchRecentRooms(this.sdk).catch((error: unknown) => {
+        const rooms = await fetchRecentRooms(this.sdk, this.messageSource).catch((error: unknown) => {
             logFailure("cannot list the rooms before the first sync", error);
             return [];
         });
@@ -289,7 +286,14 @@ export class AlphornClient {
         this.keyring = new Keyring(this.sdk, this.security, this.synced, this.session.shared);
         await this.keyring.start();
         if (this.session.fresh) await uploadDeviceKeys(this.sdk);
-        this.messages = new Messages(this.sdk, this.outbox, this.files, this.keyring, this.histories);
+        this.messages = new Messages(
+            this.sdk,
+            this.outbox,
+            this.files,
+            this.keyring,
+            this.histories,
+            this.messageSource,
+        );
         this.polls = new Polls(this.sdk, this.outbox);
         this.#watchEchoes();
         this.sdk.on(sdk.HttpApiEvent.SessionLoggedOut, (error) => this.#onEnded(error?.data?.soft_logout === true));
@@ -297,20 +301,13 @@ export class AlphornClient {
             if ((data?.error as { errcode?: string } | undefined)?.errcode === "M_USER_LOCKED") this.locked.set(true);
             if (state === sdk.SyncState.Prepared || state === sdk.SyncState.Syncing) {
                 this.locked.set(false);
-                if (!this.synced.getSnapshot()) this.#onFirstSync();
+                if (!this.synced.getSnapshot()) this.security.onFirstSync();
                 this.synced.set(true);
                 if (state === sdk.SyncState.Syncing) this.isUpToDate.set(true);
-                this.#updateProfile();
+                this.me.update();
             }
         });
-        this.sdk.on(
-            sdk.UserEvent.DisplayName,
-            (_event, user) => user.userId === this.session.userId && this.#updateProfile(),
-        );
-        this.sdk.on(
-            sdk.UserEvent.AvatarUrl,
-            (_event, user) => user.userId === this.session.userId && this.#updateProfile(),
-        );
+        followLifetimes(this.sdk);
         this.rooms.start();
         this.security.start(this.keyring, this.session);
         this.incomingMessages.start();
@@ -322,19 +319,13 @@ export class AlphornClient {
             // Threads are part of `histories`. The SDK's own would take replies out of the room's sequence of events.
             threadSupport: false,
         });
-        this.#updateProfile();
-        void this.#fetchProfile();
+        this.me.update();
+        void this.me.fetch((profile) => this.profileLanguage.receive(profile));
         this.outbox.start(
             eventSender(this.sdk, () => this.keyring.unlockingTried()),
             this.sdk,
         );
         this.storesReady.set(true);
-    }
-
-    #onFirstSync(): void {
-        this.security.onFirstSync();
-        void fetchServerLifetimes(this.sdk);
-        this.#hourlyTimer = setInterval(() => void fetchServerLifetimes(this.sdk), HOUR_MS);
     }
 
     /**
@@ -401,7 +392,6 @@ export class AlphornClient {
     /** Closes all stores and keeps the data. */
     async stop(): Promise<void> {
         this.#lifetime.abort();
-        clearInterval(this.#hourlyTimer);
         await this.#starting?.catch(logged("client"));
         this.keyring?.stop();
         this.outbox?.stop();
@@ -437,7 +427,6 @@ export class AlphornClient {
 
     async deleteLocalData(): Promise<void> {
         this.#lifetime.abort();
-        clearInterval(this.#hourlyTimer);
         await this.#starting?.catch(logged("client"));
         this.keyring?.stop();
         this.#roomListCache?.stop();
@@ -477,26 +466,5 @@ export class AlphornClient {
         if (this.stopped.aborted) return;
         await this.drafts.flush().catch(logged("client"));
         await this.onStorageRecovered();
-    }
-
-    #updateProfile(): void {
-        const user = this.sdk.getUser(this.session.userId);
-        const before = this.me.getSnapshot();
-        const name = user?.displayName && user.displayName !== this.session.userId ? user.displayName : before.name;
-        const avatar = user?.avatarUrl ?? before.avatar;
-        if (name !== before.name || avatar !== before.avatar) this.me.set({ id: before.id, name, avatar });
-    }
-
-    async #fetchProfile(): Promise<void> {
-        try {
-            const profile = await this.sdk.getProfileInfo(this.session.userId);
-            this.profileLanguage.receive(profile);
-            const { displayname, avatar_url } = profile;
-            const before = this.me.getSnapshot();
-            this.me.set({ id: before.id, name: displayname || before.name, avatar: avatar_url ?? before.avatar });
-        } catch (error) {
-            logFailure("client", error);
-            // The known profile remains.
-        }
     }
 }

@@ -1,4 +1,5 @@
 /** Messages about the user's own actions. They disappear after six seconds, and can offer to undo the action. */
+import type { ReactNode } from "react";
 import { Store } from "../model/store.ts";
 import { useStore } from "./useStore.ts";
 import { Button } from "./Button.tsx";
@@ -6,7 +7,7 @@ import { Button } from "./Button.tsx";
 export interface Toast {
     id: number;
     title: string;
-    text?: string;
+    text?: ReactNode;
     action?: { label: string; run: () => void };
 }
 

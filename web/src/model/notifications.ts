@@ -7,6 +7,8 @@ export interface IncomingMessage {
     roomId: string;
     roomName: string;
     eventId: string;
+    at: number;
+    isEdited?: boolean;
     /** The first message of its thread. */
     threadId?: string | null;
     sender: { id: string; name: string };

@@ -13,9 +13,6 @@ export type Preview =
 
 export interface CriticalMessage {
     eventId: string;
-    sender: string;
-    text: string;
-    at: number;
 }
 
 /** A room in which somebody writes to a rota. */
@@ -50,6 +47,8 @@ export interface RoomSummary {
     /** Older ones are still being looked for, or are too far back. */
     isLowerBound?: boolean;
     mentions: number;
+    /** The messages that were edited after this user had read them. */
+    corrections?: number;
     /** Marked as unread by the user. */
     markedUnread: boolean;
     muted: boolean;
@@ -70,8 +69,6 @@ export interface RoomSummary {
     duty?: DutyChat;
     /** The room that replaced this one. */
     successor?: string | null;
-    /** Messages disappear after some time. */
-    disappearing?: boolean;
     /** The labels that a site needs to hold the room. */
     residency?: readonly string[];
     /** From the cached list: the room itself has not been read yet. */
@@ -81,8 +78,11 @@ export interface RoomSummary {
 export type ListFilter = "all" | "unread" | "mentions" | "people";
 
 export function isUnread(room: RoomSummary): boolean {
-    return room.mentions > 0 || !!room.priority || room.markedUnread || (room.unread > 0 && !room.muted);
+    return room.mentions > 0 || !!room.priority || room.markedUnread || (hasNews(room) && !room.muted);
 }
+
+/** There is something to read, even if the room is muted. */
+export const hasNews = (room: RoomSummary): boolean => room.unread > 0 || !!room.corrections;
 
 /** Returns true if both look the same in the list. */
 export function isSameSummary(a: RoomSummary | undefined, b: RoomSummary): boolean {

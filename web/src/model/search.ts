@@ -13,7 +13,26 @@ export interface SearchDoc {
     kind: HitKind;
     /** The time of the last edit; 0 if there was none. */
     edit: number;
+    editId?: string;
+    /** It has no text: its key is missing, or an edit has replaced the text, and the new one is not known yet. */
+    lacks?: "key" | "edit";
+    /** It replaces even a form with a later edit, which the server does not have any more. */
+    isCurrent?: boolean;
+    /** The name or the topic of a room, which the server has found. */
+    isState?: boolean;
 }
+
+export interface MessageRef {
+    room: string;
+    id: string;
+}
+
+/** A `MessageChange` without text. */
+export type IndexChange =
+    | { kind: "edited"; roomId: string; eventId: string; editId: string; sender: string; at: number }
+    | { kind: "deleted"; roomId: string; eventId: string }
+    | { kind: "expired"; roomId: string; before: number }
+    | { kind: "missed"; roomId: string };
 
 export interface SearchQuery {
     words: string;
@@ -96,6 +115,13 @@ export function highlightedParts(text: string, words: readonly string[], around 
     return pieces;
 }
 
+/** Whether a search for these words finds a text. */
+export function matchesWords(text: string, words: string): boolean {
+    const folded = spellingsOf(text).join("\n");
+
+    return searchWords(words).every((word) => patternOf(word).test(folded));
+}
+
 interface IndexedDoc {
     doc: SearchDoc;
     folded: string;
@@ -103,8 +129,16 @@ interface IndexedDoc {
 
 /** All messages are in memory, so that each search can check all of them. Only the texts are stored, never their folded form. */
 export class MessageIndex {
+    /** Earlier messages did not fit. */
+    prunedBefore = 0;
+    /** Counts the texts that were removed or replaced. */
+    removals = 0;
     readonly #docs = new Map<string, IndexedDoc>();
+    /** The ids of deleted events, which a late page must not bring back. */
     readonly #removed = new Set<string>();
+    readonly #byEdit = new Map<string, SearchDoc>();
+    readonly #lacking = new Set<SearchDoc>();
+    #changed = new Set<string>();
     #chars = 0;
 
     constructor(
@@ -113,34 +147,67 @@ export class MessageIndex {
     ) {}
 
     get size(): number {
-        return this.#docs.size;
+        return this.#docs.size - this.#lacking.size;
     }
 
-    has(id: string): boolean {
-        return this.#docs.has(id) || this.#removed.has(id);
+    get(id: string): SearchDoc | undefined {
+        return this.#docs.get(id)?.doc;
     }
 
-    /** Adds a message or an edit. Only edits by its author are valid. Returns true if something changed. */
+    /** Adds a message, unless a later form of it is known. Returns true if something changed. */
     add(doc: SearchDoc): boolean {
-        if (this.#removed.has(doc.id)) return false;
-        const before = this.#docs.get(doc.id)?.doc;
-        if (before && (before.sender !== doc.sender || before.edit === doc.edit)) return false;
-        const later = !before || doc.edit > before.edit ? doc : before;
-        const at = before ? (doc.edit === 0 ? doc.at : before.at) : doc.at;
-        const one = { ...later, at, text: later.text.slice(0, TEXT_MAX) };
-        this.#chars += one.text.length - (before?.text.length ?? 0);
-        this.#docs.set(doc.id, { doc: one, folded: spellingsOf(one.text).join("\n") });
+        const before = this.get(doc.id);
+        if (this.#removed.has(doc.id) || this.#removed.has(doc.editId ?? "") || (before && !replaces(doc, before)))
+            return false;
+
+        this.#put(doc.text.length > TEXT_MAX ? { ...doc, text: doc.text.slice(0, TEXT_MAX) } : doc);
         if (this.#docs.size > this.docsMax * 1.1 || this.#chars > this.charsMax * 1.1) this.#prune();
         return true;
     }
 
-    remove(id: string): boolean {
+    /** Removes a message, or the text that an edit has given it. */
+    remove(id: string): void {
+        const edited = this.#byEdit.get(id);
+
         this.#removed.add(id);
-        return this.#drop(id);
+        this.#drop(id);
+        if (edited) this.#put({ ...edited, text: "", edit: 0, editId: undefined, lacks: "edit" });
     }
 
-    removeRoom(room: string): void {
-        for (const [id, { doc }] of this.#docs) if (doc.room === room) this.#drop(id);
+    apply(changes: readonly IndexChange[]): void {
+        const limits = new Map<string, number>();
+        for (const change of changes) {
+            if (change.kind === "deleted") this.remove(change.eventId);
+            else if (change.kind === "edited") this.#outdate(change);
+            else
+                limits.set(
+                    change.roomId,
+                    Math.max(limits.get(change.roomId) ?? 0, "before" in change ? change.before : Infinity),
+                );
+        }
+
+        if (limits.size > 0)
+            for (const [id, { doc }] of this.#docs) if (doc.at < (limits.get(doc.room) ?? -Infinity)) this.#drop(id);
+    }
+
+    /** The messages whose present form has to be added. */
+    outdated(): MessageRef[] {
+        return [...this.#lacking].flatMap(({ room, id, lacks }) => (lacks === "edit" ? [{ room, id }] : []));
+    }
+
+    lockedByRoom(): Record<string, number> {
+        const counts: Record<string, number> = {};
+        for (const { room, lacks } of this.#lacking) if (lacks === "key") counts[room] = (counts[room] ?? 0) + 1;
+
+        return counts;
+    }
+
+    /** The ids of the messages that were added, changed or removed since the last call. */
+    takeChanged(): Set<string> {
+        const changed = this.#changed;
+        this.#changed = new Set();
+
+        return changed;
     }
 
     find({ words, room, since, limit }: SearchQuery): SearchResult {
@@ -155,23 +222,49 @@ export class MessageIndex {
         return { hits: found.slice(0, limit), total: found.length };
     }
 
-    all(): SearchDoc[] {
-        return [...this.#docs.values()].map(({ doc }) => doc);
+    #outdate({ roomId, eventId, editId, sender, at }: Extract<IndexChange, { kind: "edited" }>): void {
+        const doc = this.get(eventId);
+        if (doc?.room !== roomId || doc.sender !== sender || doc.editId === editId || at < doc.edit) return;
+
+        if (!this.#removed.has(editId)) this.#put({ ...doc, text: "", edit: at, editId, lacks: "edit" });
     }
 
-    removed(): string[] {
-        return [...this.#removed];
+    #put(doc: SearchDoc): void {
+        this.#drop(doc.id);
+        this.#docs.set(doc.id, { doc, folded: spellingsOf(doc.text).join("\n") });
+        this.#chars += doc.text.length;
+        this.#changed.add(doc.id);
+        if (doc.editId) this.#byEdit.set(doc.editId, doc);
+        if (doc.lacks) this.#lacking.add(doc);
     }
 
-    #drop(id: string): boolean {
-        this.#chars -= this.#docs.get(id)?.doc.text.length ?? 0;
-        return this.#docs.delete(id);
+    #drop(id: string): void {
+        const doc = this.get(id);
+        if (!doc) return;
+
+        this.#docs.delete(id);
+        this.#chars -= doc.text.length;
+        this.#changed.add(id);
+        this.#byEdit.delete(doc.editId ?? "");
+        this.#lacking.delete(doc);
+        if (doc.text !== "") this.removals += 1;
     }
 
     #prune(): void {
         for (const { doc } of [...this.#docs.values()].sort((a, b) => a.doc.at - b.doc.at)) {
             if (this.#docs.size <= this.docsMax && this.#chars <= this.charsMax) return;
             this.#drop(doc.id);
+            this.prunedBefore = Math.max(this.prunedBefore, doc.at + 1);
         }
     }
+}
+
+/** A page that was under way can have an older form. One that was asked for because of an edit is current in any case. */
+function replaces(doc: SearchDoc, before: SearchDoc): boolean {
+    if (doc.sender !== before.sender) return false;
+    if (doc.isCurrent && before.lacks === "edit") return true;
+    if (doc.edit !== before.edit) return doc.edit > before.edit;
+
+    const isSame = doc.text === before.text && doc.editId === before.editId && doc.lacks === before.lacks;
+    return !isSame && (!doc.lacks || before.lacks === "edit" || doc.editId !== before.editId);
 }

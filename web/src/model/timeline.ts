@@ -59,6 +59,8 @@ export type MessageContent =
           previews?: readonly LinkPreview[];
           /** The id of the request for approval that the message claims to be. */
           approval?: string;
+          /** The text of that request, without the link for other clients with which `body` ends. */
+          summary?: string;
       }
     | {
           type: "image" | "video" | "audio" | "voice" | "file";
@@ -69,7 +71,8 @@ export type MessageContent =
     | { type: "location"; uri: string; body: string }
     | { type: "poll"; raw: Record<string, unknown> }
     | { type: "sticker"; file: FileInfo }
-    | { type: "locked"; reason: LockedReason }
+    /** `isEdit`: the message was edited, and it is the edit that cannot be read. */
+    | { type: "locked"; reason: LockedReason; isEdit?: boolean }
     | { type: "deleted"; by: Person | null }
     | { type: "unknown"; body: string };
 
@@ -81,7 +84,13 @@ export function reuseIfEqual<T>(now: T, before: T | undefined): T {
 /** Why a message cannot be decrypted. */
 export type LockedReason =
     /** No attempt has ended yet. */
-    "decrypting" | "missing-key" | "before-joining" | "sender-changed" | "sender-unknown";
+    | "decrypting"
+    | "missing-key"
+    | "before-joining"
+    | "sender-changed"
+    | "sender-unknown"
+    /** An edit has no content, or was deleted and the server has not said yet what the message is without it. */
+    | "invalid";
 
 /** Why a message overrides quiet hours: it mentions everybody, or has a mark. */
 export type Priority = "everybody" | Urgency;
@@ -119,6 +128,8 @@ export interface MessageItem {
     arrivedAt?: number;
     content: MessageContent;
     edited: boolean;
+    /** The latest edit that the server has. */
+    edit?: { id: string; at: number };
     encrypted: boolean;
     /** Its room is encrypted, but the message or its edit is not. */
     bypassesEncryption?: boolean;
@@ -260,7 +271,7 @@ function pushItem(rows: Row[], item: TimelineItem, before: TimelineItem | null):
         }
         return;
     }
-    if (item.content.type === "locked" && item.thread === null && pushLocked(rows, item)) return;
+    if (isFoldable(item) && pushLocked(rows, item)) return;
     const joins =
         top?.row === "message" &&
         before?.kind === "message" &&
@@ -278,6 +289,10 @@ function pushItem(rows: Row[], item: TimelineItem, before: TimelineItem | null):
     rows.push({ row: "message", key: item.key, item, first: !joins, last: true });
 }
 
+/** An edit that cannot be read needs its own line, because people have read the text that it replaces. */
+const isFoldable = ({ content, thread }: MessageItem): boolean =>
+    content.type === "locked" && !content.isEdit && thread === null;
+
 /** Joins a message that cannot be decrypted with the sender's previous ones. Returns false if there are none. */
 function pushLocked(rows: Row[], item: MessageItem): boolean {
     const top = rows.at(-1);
@@ -285,7 +300,7 @@ function pushLocked(rows: Row[], item: MessageItem): boolean {
     // The line names the person whose device has the keys.
     if (before?.sender.id !== item.sender.id) return false;
     if (top?.row === "locked") rows[rows.length - 1] = { ...top, items: [...top.items, item] };
-    else if (top?.row === "message" && top.item.content.type === "locked" && top.item.thread === null)
+    else if (top?.row === "message" && isFoldable(top.item))
         rows[rows.length - 1] = { row: "locked", key: `locked-${top.key}`, items: [top.item, item] };
     else return false;
     return true;

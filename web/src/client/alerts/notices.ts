@@ -6,10 +6,9 @@ import { MAIN } from "../../model/history/unread.ts";
 import { Store } from "../../model/store.ts";
 import type { AlphornClient } from "../client.ts";
 import { isAlertRoom } from "../events/alertRoom.ts";
-import { roomLifetime } from "../events/messageLifetime.ts";
+import { presentContent } from "../events/presentForm.ts";
 import type { HeldEvent } from "../history/heldEvent.ts";
 import type { RoomHistory } from "../history/roomHistory.ts";
-import { serverNow } from "../serverTime.ts";
 import { subjectOf } from "./answeredMessages.ts";
 import type { InboxEntry } from "./api.ts";
 import { needsAnswer } from "./inbox.ts";
@@ -39,18 +38,17 @@ interface Messages {
 /** Confirmations and responses to typed replies are left out. They never counted as unread. */
 export function messagesOf(history: RoomHistory, unread: readonly HeldEvent[]): ServiceMessage[] {
     const { room } = history;
-    const expiredBefore = serverNow() - (roomLifetime(room) ?? Infinity);
 
     return history.news.all
         .flatMap(({ events }) => events)
-        .filter((held) => held.kind === "message" && held.at > expiredBefore)
+        .filter((held) => held.kind === "message")
         .filter(({ event }) => event.getSender() === `@_alerts:${room.client.getDomain()}`)
         .map((held) => {
             const { id, notice } = subjectOf(held.event);
             return {
                 id: held.id,
                 roomId: room.roomId,
-                text: String(held.event.getContent().body ?? ""),
+                text: String(presentContent(room, held.event).body ?? ""),
                 at: held.at,
                 isUnread: unread.includes(held),
                 card: ON_CARD.includes(notice) ? id : undefined,

@@ -11,7 +11,6 @@ import type {
     FileInfo,
     StateChange,
     StateEventItem,
-    LockedReason,
     MessageContent,
     MessageItem,
     Person,
@@ -20,6 +19,8 @@ import type {
 } from "../../model/timeline.ts";
 import { priorityOf } from "./priority.ts";
 import { APPROVAL_FIELD, withoutTextTricks } from "../../model/timeline.ts";
+import type { PendingChanges } from "./pendingChanges.ts";
+import { hasExpired, presentForm, type PresentForm } from "./presentForm.ts";
 import { withoutReplyFallback } from "./preview.ts";
 import { shownName } from "../people/namesakes.ts";
 
@@ -56,14 +57,15 @@ export function eventToItem(client: MatrixClient, room: Room, event: MatrixEvent
         const [sender, eventId] = [event.event.sender, event.event.event_id];
         if (typeof sender !== "string" || typeof eventId !== "string" || event.event.state_key !== undefined)
             return null;
-        return messageOf(client, room, event, sender, eventId, { type: "unknown", body: "" });
+        const form = { state: "readable", content: {}, edit: null } as const;
+        return messageOf(room, event, sender, eventId, form, { type: "unknown", body: "" });
     }
 }
 
 function toItem(client: MatrixClient, room: Room, event: MatrixEvent): TimelineItem | null {
     const sender = event.getSender();
     const eventId = event.getId();
-    if (!sender || !eventId) return null;
+    if (!sender || !eventId || hasExpired(room, event)) return null;
     const type = event.getType();
     if (event.isState()) return stateEventItem(room, event, sender, eventId);
     if (type === CALL_NOTIFICATION) return lineOf(room, event, sender, eventId, { kind: "called" });
@@ -80,45 +82,47 @@ function toItem(client: MatrixClient, room: Room, event: MatrixEvent): TimelineI
     if (relation === "m.replace" || relation === "m.annotation" || relation === "m.reference") return null;
     // Messages of ignored users are hidden; state events remain.
     if (client.isUserIgnored(sender)) return null;
-    const content = contentOf(room, event, type);
-    return content ? messageOf(client, room, event, sender, eventId, content) : null;
+    const form = presentForm(room, event);
+    const content = contentOf(room, event, form);
+    return content ? messageOf(room, event, sender, eventId, form, content) : null;
 }
 
-/** Only edits by the author of the message are valid. */
-function editOf(event: MatrixEvent): MatrixEvent | null {
-    const edit = event.isRedacted() ? null : event.replacingEvent();
-    return edit && edit.getSender() === event.getSender() && !edit.isRedacted() && !edit.isDecryptionFailure()
-        ? edit
-        : null;
-}
+/** A message with the edit or the deletion that waits in the outbox. */
+export function withPendingChanges(item: MessageItem, { edits, redacted }: PendingChanges): MessageItem {
+    const id = item.eventId ?? "";
+    if (item.content.type === "deleted") return item;
+    if (redacted.has(id)) return { ...item, content: { type: "deleted", by: null }, reactions: [] };
 
-function currentContent(event: MatrixEvent): Record<string, unknown> {
-    if (!event.replacingEvent()) return event.getContent();
-    const changed = record(editOf(event)?.getContent()["m.new_content"]);
-    return changed ?? event.getOriginalContent();
+    const edit = edits.get(id);
+    if (!edit) return item;
+
+    const content = messageContent(record(edit.content["m.new_content"]) ?? {});
+    return { ...item, content, edited: true, state: edit.state };
 }
 
 /** The time of a message is no excuse, because the server chooses it. A local echo is encrypted when it is sent. */
-function bypassesEncryption(room: Room, event: MatrixEvent): boolean {
+function bypassesEncryption(room: Room, event: MatrixEvent, edit: MatrixEvent | null): boolean {
     if (!room.hasEncryptionStateEvent() || event.isRedacted()) return false;
-    return [event, editOf(event)].some((part) => part !== null && !part.isEncrypted() && !part.status);
+    return [event, edit].some((part) => part !== null && !part.isRedacted() && !part.isEncrypted() && !part.status);
 }
 
 function messageOf(
-    client: MatrixClient,
     room: Room,
     event: MatrixEvent,
     sender: string,
     eventId: string,
+    form: PresentForm,
     content: MessageContent,
 ): MessageItem {
-    const me = client.getSafeUserId();
+    const me = room.myUserId;
+    const { edit } = form;
     const txnId = sender === me ? (text(event.getUnsigned()?.transaction_id) ?? null) : null;
     const wire =
-        record(record(event.getContent())?.["m.relates_to"]) ?? record(event.getWireContent()?.["m.relates_to"]);
+        record(record(event.getOriginalContent())?.["m.relates_to"]) ??
+        record(event.getWireContent()?.["m.relates_to"]);
     const threaded = wire?.rel_type === "m.thread" ? text(wire.event_id) : null;
     const answered = text(record(wire?.["m.in_reply_to"])?.event_id);
-    const mentions = record(currentContent(event)["m.mentions"]);
+    const mentions = form.state === "readable" ? record(form.content["m.mentions"]) : null;
     const named = Array.isArray(mentions?.user_ids)
         ? mentions.user_ids.filter((one): one is string => typeof one === "string").slice(0, 100)
         : [];
@@ -132,9 +136,10 @@ function messageOf(
         at: timeOf(event),
         arrivedAt: lateArrivalOf(event),
         content,
-        edited: editOf(event) !== null,
+        edited: edit !== null,
+        edit: edit ? { id: edit.getId() ?? "", at: timeOf(edit) } : undefined,
         encrypted: event.isEncrypted(),
-        bypassesEncryption: bypassesEncryption(room, event),
+        bypassesEncryption: bypassesEncryption(room, event, edit),
         replyTo: event.isRedacted() || (threaded !== null && wire?.is_falling_back === true) ? null : answered,
         threadRoot: threaded,
         thread: bundledThread(room, event),
@@ -175,18 +180,14 @@ function bundledThread(room: Room, event: MatrixEvent): ThreadSummary | null {
     };
 }
 
-function contentOf(room: Room, event: MatrixEvent, type: string): MessageContent | null {
-    // The messages of an erased person have neither content nor a redaction.
-    if (event.isRedacted() || Object.keys(event.getWireContent()).length === 0) {
-        const because = event.getUnsigned().redacted_because as { sender?: string } | undefined;
-        const by = because?.sender && because.sender !== event.getSender() ? personOf(room, because.sender) : null;
-        return type === "m.room.message" || event.isEncrypted() || type === "m.sticker"
-            ? { type: "deleted", by }
-            : null;
-    }
-    if (event.isDecryptionFailure() || type === "m.room.encrypted")
-        return { type: "locked", reason: lockedReason(event) };
-    return contentOfType(type, currentContent(event));
+function contentOf(room: Room, event: MatrixEvent, form: PresentForm): MessageContent | null {
+    const type = event.getType();
+    if (form.state === "readable") return contentOfType(type, form.content);
+    if (form.state === "locked") return { type: "locked", reason: form.reason, ...(form.edit && { isEdit: true }) };
+
+    const because = event.getUnsigned().redacted_because as { sender?: string } | undefined;
+    const by = because?.sender && because.sender !== event.getSender() ? personOf(room, because.sender) : null;
+    return event.isEncrypted() || contentOfType(type, {}) ? { type: "deleted", by } : null;
 }
 
 /** Null if events of this type are not messages. */
@@ -195,18 +196,6 @@ export function contentOfType(type: string, content: Record<string, unknown>): M
     if (/^(m|org\.matrix\.msc3381)\.poll\.start$/.test(type)) return { type: "poll", raw: content };
     if (type !== "m.room.message" || content.msgtype === "m.key.verification.request") return null;
     return messageContent(content);
-}
-
-const DECRYPTION_FAILURES: Record<string, LockedReason> = {
-    HISTORICAL_MESSAGE_USER_NOT_JOINED: "before-joining",
-    SENDER_IDENTITY_PREVIOUSLY_VERIFIED: "sender-changed",
-    UNSIGNED_SENDER_DEVICE: "sender-unknown",
-    UNKNOWN_SENDER_DEVICE: "sender-unknown",
-};
-
-function lockedReason(event: MatrixEvent): LockedReason {
-    const reason = event.decryptionFailureReason;
-    return reason ? (DECRYPTION_FAILURES[reason] ?? "missing-key") : "decrypting";
 }
 
 export function messageContent(content: Record<string, unknown>): MessageContent {
@@ -245,9 +234,11 @@ export function messageContent(content: Record<string, unknown>): MessageContent
     }
 }
 
-function approvalOf(content: Record<string, unknown>): { approval?: string } {
-    const id = text(record(content[APPROVAL_FIELD])?.id);
-    return id && /^~?[\w-]{1,64}\.[\w-]{1,64}$/.test(id) ? { approval: id } : {};
+function approvalOf(content: Record<string, unknown>): { approval?: string; summary?: string } {
+    const request = record(content[APPROVAL_FIELD]);
+    const [id, summary] = [text(request?.id), text(request?.text)];
+    if (!id || !/^~?[\w-]{1,64}\.[\w-]{1,64}$/.test(id)) return {};
+    return summary === null ? { approval: id } : { approval: id, summary };
 }
 
 function previewsOf(content: Record<string, unknown>, body: string): { previews?: LinkPreview[] } {

@@ -6,6 +6,7 @@ import { HISTORY_SHARED } from "../../model/keyRepair.ts";
 import { isAlertService } from "../../model/names.ts";
 import { isLargeRoom } from "../sdk/largeRooms.ts";
 import { eventToItem, lateArrivalOf } from "../events/eventToItem.ts";
+import { hasExpired, isDeleted } from "../events/presentForm.ts";
 
 /** Each member of a crowd can cause these. In a large room, the search for unread messages skips them. */
 export const CROWD_TYPES = ["m.reaction", "m.room.member", HISTORY_SHARED];
@@ -13,7 +14,7 @@ export const CROWD_TYPES = ["m.reaction", "m.room.member", HISTORY_SHARED];
 const WITHOUT_ROW: readonly unknown[] = ["m.replace", "m.annotation", "m.reference"];
 const MEMBERSHIPS: readonly unknown[] = ["join", "invite"];
 
-type Facts = Pick<Entry, "kind" | "mention">;
+type Facts = Pick<Entry, "kind" | "mention"> & { isEditOfOther?: boolean };
 
 const NOTHING: Facts = { kind: "other", mention: null };
 
@@ -72,6 +73,16 @@ export class HeldEvent implements Entry {
         const isValid = !target || (target.event.getSender() === this.event.getSender() && target.mention !== null);
 
         return isValid && !this.isSeen ? this.#describe().mention : null;
+    }
+
+    /** Its message may not be loaded yet. In doubt, it is news. */
+    get corrects(): string | null {
+        if (this.relation?.type !== "m.replace" || this.isSeen || !this.#describe().isEditOfOther) return null;
+
+        const target = this.find(this.relation.target);
+        const isValid = !target || (target.event.getSender() === this.event.getSender() && target.kind !== "other");
+
+        return isValid ? this.relation.target : null;
     }
 
     get precedesMembership(): boolean {
@@ -145,10 +156,11 @@ export class HeldEvent implements Entry {
     #readFacts(): Facts {
         const { event, room } = this;
         const sender = event.getSender() ?? "";
-        if (event.isState() || event.isRedacted() || room.client.isUserIgnored(sender)) return NOTHING;
+        if (event.isState() || isDeleted(event) || hasExpired(room, event)) return NOTHING;
+        if (room.client.isUserIgnored(sender)) return NOTHING;
 
-        if (this.relation?.type === "m.replace")
-            return { kind: "other", mention: !this.isOwn && this.#namesMe ? this.relation.target : null };
+        if (this.relation?.type === "m.replace" && !this.isOwn)
+            return { kind: "other", mention: this.#namesMe ? this.relation.target : null, isEditOfOther: true };
         if (this.isAttachment) return NOTHING;
 
         const item = eventToItem(room.client, room, event);

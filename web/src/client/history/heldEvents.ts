@@ -1,25 +1,36 @@
 /** The events of a room that the client holds, each once and in its latest form, wherever it came from. */
 import { MatrixEvent, MatrixEventEvent, type IEvent, type Room } from "matrix-js-sdk";
 import { logFailure } from "../../model/failureLog.ts";
+import type { MessageChange } from "../../model/messageChange.ts";
+import { isDeleted } from "../events/presentForm.ts";
 import { ReactionIndex } from "../events/reactionIndex.ts";
 import { HeldEvent } from "./heldEvent.ts";
+
+interface Listeners {
+    /** An event was decrypted or edited. */
+    onChange(): void;
+    /** The edit that a message showed was deleted, and only the server knows the one before it. */
+    onEditLost(id: string): void;
+    report(change: MessageChange): void;
+}
 
 export class HeldEvents {
     reactions = new ReactionIndex();
     readonly #byId = new Map<string, HeldEvent>();
     /** Edits, replies in threads and deletions, by the event that they refer to. */
     readonly #children = new Map<string, Set<HeldEvent>>();
-    readonly #deleted = new WeakSet<HeldEvent>();
+    /** The deleted edits that still stand for their message, until the server says what that is without them. */
+    readonly #lostEdits = new WeakSet<HeldEvent>();
+    readonly #shownEdits = new WeakMap<HeldEvent, HeldEvent>();
 
-    /**
-     * `onChange`: an event was decrypted or edited. `onEditLost`: the edit that a message showed was deleted, and only the
-     * server knows the one before it.
-     */
     constructor(
         private readonly room: Room,
-        private readonly onChange: () => void,
-        private readonly onEditLost: (id: string) => void,
+        private readonly listeners: Listeners,
     ) {}
+
+    get all(): HeldEvent[] {
+        return [...this.#byId.values()];
+    }
 
     get size(): number {
         return this.#byId.size;
@@ -32,7 +43,7 @@ export class HeldEvents {
         const adopted = new Set<HeldEvent>();
         for (const raw of raws) {
             try {
-                if (typeof raw?.event_id === "string") adopted.add(this.#adopt(raw, isLive));
+                if (typeof raw?.event_id === "string") adopted.add(this.#adopt(raw, this.#liveEvent(raw, isLive)));
             } catch (error) {
                 // One malformed event must not hide the others.
                 logFailure("heldEvents", error);
@@ -40,6 +51,55 @@ export class HeldEvents {
         }
 
         return [...adopted];
+    }
+
+    /** Takes an event that the server has just sent by itself, with its latest edit. */
+    adoptCurrent(raw: Partial<IEvent>): HeldEvent | undefined {
+        const known = this.find(raw?.event_id ?? "");
+        const lost = known ? this.editsOf(known.id).filter((edit) => this.#lostEdits.delete(edit)) : [];
+
+        // The device does not store the text that an edit has replaced.
+        if (known && lost.length > 0) {
+            known.event = this.#ownEvent(raw);
+            this.#listenTo(known);
+        }
+
+        return this.adopt([raw])[0];
+    }
+
+    /** An event in its latest form, for somebody who reads many once. It is only held if something that is held concerns it. */
+    glance(raw: Partial<IEvent>): MatrixEvent {
+        const event = this.#ownEvent(raw);
+        const passing = new HeldEvent(event, this.room, this.find);
+        if (this.#concerns(passing)) return this.adopt([raw])[0]?.event ?? event;
+
+        const edit = bundledEditOf(raw);
+        if (edit && passing.relation?.type !== "m.replace") event.makeReplaced(this.#ownEvent(edit));
+        this.#report(passing);
+
+        return event;
+    }
+
+    /** Call this for an event of `glance` after waiting for something. */
+    withLaterChanges(event: MatrixEvent): MatrixEvent {
+        const id = event.getId()!;
+
+        return this.find(id)?.event ?? (this.#children.has(id) ? this.keep(event) : event);
+    }
+
+    /** Holds an event of `glance`. */
+    keep(event: MatrixEvent): MatrixEvent {
+        const edit = event.replacingEvent();
+
+        if (edit) this.#adopt(edit.event, edit);
+        return this.#adopt(event.event, event).event;
+    }
+
+    /** The edits of a message, oldest first, whoever has sent them. */
+    editsOf(id: string): HeldEvent[] {
+        return this.#childrenOf(id)
+            .filter((child) => child.relation?.type === "m.replace")
+            .sort((one, other) => one.at - other.at || (one.id < other.id ? -1 : 1));
     }
 
     /** The replies in a thread that are not deleted or hidden, oldest first. */
@@ -68,30 +128,72 @@ export class HeldEvents {
         for (const held of all) if (isKept(held) || isKept(ids.get(targetOf(held) ?? ""))) this.#index(held);
     }
 
-    #adopt(raw: Partial<IEvent>, isLive: boolean): HeldEvent {
+    #concerns(passing: HeldEvent): boolean {
+        const changed = passing.root || passing.relation?.type === "m.annotation" ? null : targetOf(passing);
+
+        return this.#byId.has(passing.id) || this.#children.has(passing.id) || this.#byId.has(changed ?? "");
+    }
+
+    /** `existing`: an object for this event, which may be decrypted already. */
+    #adopt(raw: Partial<IEvent>, existing: MatrixEvent | undefined): HeldEvent {
         const known = this.find(raw.event_id!);
-        const held = known ?? new HeldEvent(this.#toEvent(raw, isLive), this.room, this.find);
+        const held = known ?? new HeldEvent(this.#toEvent(raw, existing), this.room, this.find);
+        const wasDeleted = known !== undefined && isDeleted(known.event);
 
         if (known) this.#refresh(known, raw);
         else this.#index(held);
         if (!known) this.#listenTo(held);
 
-        const edit = raw.unsigned?.["m.relations"]?.["m.replace"] as Partial<IEvent> | undefined;
-        if (edit?.content && held.relation?.type !== "m.replace") this.adopt([edit]);
+        const edit = bundledEditOf(raw);
+        if (edit && held.relation?.type !== "m.replace") this.adopt([edit]);
 
         this.#bringUpToDate(held);
         this.#updateTargetOf(held);
+        if (!known || wasDeleted !== isDeleted(held.event)) this.#report(held);
 
         return held;
     }
 
-    #toEvent(raw: Partial<IEvent>, isLive: boolean): MatrixEvent {
+    /** Passes on what an event says about another one, or that it has lost its own content. */
+    #report(held: HeldEvent): void {
+        const { event, id } = held;
+        const { roomId } = this.room;
+        const eventId = targetOf(held);
+        const message = this.find(eventId ?? "");
+
+        if (isDeletion(event) && eventId) {
+            this.listeners.report({ kind: "deleted", roomId, eventId, deletion: event.event });
+        } else if (!event.isState() && isDeleted(event)) {
+            const deletion = { ...event.getUnsigned().redacted_because };
+            this.listeners.report({
+                kind: "deleted",
+                roomId,
+                eventId: id,
+                deletion: deletion.event_id ? deletion : null,
+            });
+        } else if (held.relation?.type === "m.replace" && (!message || this.#shownEdits.get(message) === held)) {
+            this.listeners.report({ kind: "edited", roomId, eventId: held.relation.target, edit: event.event });
+        }
+    }
+
+    #liveEvent(raw: Partial<IEvent>, isLive: boolean): MatrixEvent | undefined {
+        return isLive ? this.room.findEventById(raw.event_id!) : undefined;
+    }
+
+    #toEvent(raw: Partial<IEvent>, existing: MatrixEvent | undefined): MatrixEvent {
         const { client, roomId } = this.room;
-        const live = isLive ? this.room.findEventById(raw.event_id!) : undefined;
-        const event = live ?? client.getEventMapper({ decrypt: false })({ ...raw, room_id: roomId });
+        const event = existing ?? client.getEventMapper({ decrypt: false })({ ...raw, room_id: roomId });
 
         // The mapper prefers the SDK's copy, which has missed what happened in a gap.
         return hasLostContent(event, raw) ? this.#emptied(raw) : event;
+    }
+
+    /** Not shared with the SDK's timelines. The client still hears when its key is missing, or arrives. */
+    #ownEvent(raw: Partial<IEvent>): MatrixEvent {
+        const event = new MatrixEvent({ ...raw, room_id: this.room.roomId });
+        if (event.isEncrypted()) this.room.client.reEmitter.reEmit(event, [MatrixEventEvent.Decrypted]);
+
+        return event;
     }
 
     /** The server's copy has the current summary of a thread, and shows whether the message still exists. */
@@ -122,7 +224,7 @@ export class HeldEvents {
 
             this.#bringUpToDate(held);
             this.#updateTargetOf(held);
-            this.onChange();
+            this.listeners.onChange();
         };
 
         held.event.on(MatrixEventEvent.Decrypted, onChanged).on(MatrixEventEvent.Replaced, onChanged);
@@ -144,36 +246,49 @@ export class HeldEvents {
         const target = this.find(targetOf(held) ?? "");
         if (!target || target === held || held.root || held.relation?.type === "m.annotation") return;
 
-        const isNewlyDeleted = !held.relation && !this.#deleted.has(target);
         this.#bringUpToDate(target);
-        if (isNewlyDeleted) this.#deleted.add(target);
 
         // The deletion of an edit changes the edited message.
         const edited = target.relation?.type === "m.replace" ? this.find(target.relation.target) : undefined;
         if (edited) this.#bringUpToDate(edited);
-        if (edited && isNewlyDeleted && !edited.event.replacingEvent()) this.onEditLost(edited.id);
     }
 
     /** Applies the deletion or the latest edit of an event. The SDK only does that within its own timelines. */
     #bringUpToDate(held: HeldEvent): void {
-        const children = this.#childrenOf(held.id);
         held.describeAgain();
 
-        const deletion = children.find((child) => isDeletion(child.event));
+        const deletion = this.#childrenOf(held.id).find((child) => isDeletion(child.event));
         if (deletion && !held.event.isRedacted()) this.#delete(held, deletion.event);
 
-        const { event } = held;
-        if (event.isRedacted()) this.reactions.remove(held.id);
-        else this.reactions.add(event);
+        if (held.event.isRedacted()) this.reactions.remove(held.id);
+        else this.reactions.add(held.event);
 
-        const edits = children.filter((child) => child.relation?.type === "m.replace").map((child) => child.event);
+        if (!held.event.isState() && !isDeleted(held.event)) this.#applyLatestEdit(held);
+    }
+
+    #applyLatestEdit(held: HeldEvent): void {
+        const { event } = held;
+        const edits = this.editsOf(held.id).filter((edit) => edit.event.getSender() === event.getSender());
         if (edits.length === 0) return;
 
-        const valid = edits.filter((edit) => edit.getSender() === event.getSender() && !edit.isRedacted());
-        const latest = valid.sort((one, other) => one.getTs() - other.getTs()).at(-1);
-        if (latest) void this.room.client.decryptEventIfNeeded(latest);
-        if ((latest ?? null) !== event.replacingEvent()) event.makeReplaced(latest);
+        const shown = this.#shownEdits.get(held);
+        if (shown && isDeleted(shown.event)) {
+            this.#shownEdits.delete(held);
+            this.#lostEdits.add(shown);
+            this.listeners.onEditLost(held.id);
+        }
+
+        const latest = edits.findLast((edit) => !isDeleted(edit.event) || this.#lostEdits.has(edit));
+        if (latest && !isDeleted(latest.event)) this.#shownEdits.set(held, latest);
+        if (latest) void this.room.client.decryptEventIfNeeded(latest.event);
+        if ((latest?.event ?? null) !== event.replacingEvent()) event.makeReplaced(latest?.event);
     }
+}
+
+function bundledEditOf(raw: Partial<IEvent>): Partial<IEvent> | undefined {
+    const edit = raw.unsigned?.["m.relations"]?.["m.replace"] as Partial<IEvent> | undefined;
+
+    return edit?.content ? edit : undefined;
 }
 
 /** The server checks who may delete a message, so what it cannot see does not count. */

@@ -2,7 +2,9 @@
 import { ClientEvent, RoomEvent, type MatrixClient, type MatrixEvent } from "matrix-js-sdk";
 import type { LiveWriter } from "../../continuity/history/liveWriter.ts";
 import { logFailure } from "../../model/failureLog.ts";
+import type { MessageChange } from "../../model/messageChange.ts";
 import { listenToSyncs, type RoomPart, type SyncPart } from "../sdk/syncParts.ts";
+import { Expiry } from "./expiry.ts";
 import type { HeldEvent } from "./heldEvent.ts";
 import { RoomHistory, type Change } from "./roomHistory.ts";
 
@@ -13,6 +15,7 @@ export class Histories {
     readonly #rooms = new Map<string, RoomHistory>();
     readonly #changeListeners = new Set<ChangeListener>();
     readonly #arrivalListeners = new Set<ArrivalListener>();
+    readonly #messageListeners = new Set<(change: MessageChange) => void>();
     #ignored: readonly string[] = [];
     /** The token up to which syncs have been added. */
     #syncedTo = "";
@@ -27,6 +30,7 @@ export class Histories {
         client.on(RoomEvent.MyMembership, (room, membership) => {
             if (membership !== "join" && this.#rooms.delete(room.roomId)) this.#emit(room.roomId, "events");
         });
+        new Expiry(client, this);
     }
 
     /** Undefined until a sync has brought the room, and after the person has left it. */
@@ -39,7 +43,7 @@ export class Histories {
     }
 
     find(roomId: string, eventId: string): MatrixEvent | undefined {
-        return this.of(roomId)?.held.find(eventId)?.event ?? this.client.getRoom(roomId)?.findEventById(eventId);
+        return this.of(roomId)?.held.find(eventId)?.event;
     }
 
     /** Returns a function that removes the listener. */
@@ -58,6 +62,24 @@ export class Histories {
 
     readonly reportArrival: ArrivalListener = (history, events, source) => {
         if (events.length > 0) for (const listener of [...this.#arrivalListeners]) listener(history, events, source);
+    };
+
+    /** For `MessageSource`, through which all others listen. */
+    onMessageChange(listener: (change: MessageChange) => void): () => void {
+        this.#messageListeners.add(listener);
+
+        return () => void this.#messageListeners.delete(listener);
+    }
+
+    /** A listener that fails must not keep the change from the others. */
+    readonly reportChange = (change: MessageChange): void => {
+        for (const listener of [...this.#messageListeners]) {
+            try {
+                listener(change);
+            } catch (error) {
+                logFailure("histories", error);
+            }
+        }
     };
 
     #onSync(sync: SyncPart): void {
@@ -83,7 +105,8 @@ export class Histories {
         const isWhole = part.timeline?.events?.[0]?.type === "m.room.create";
         const before = isWhole ? null : (part.timeline?.prev_batch ?? sync.next);
         const known = this.of(roomId);
-        const history = known ?? new RoomHistory(room, before, (change) => this.#emit(roomId, change));
+        const history =
+            known ?? new RoomHistory(room, before, (change) => this.#emit(roomId, change), this.reportChange);
         this.#rooms.set(roomId, history);
 
         const { added, stored } = history.addSync(part, sync, !known);

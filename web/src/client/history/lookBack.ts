@@ -213,7 +213,7 @@ export class LookBack {
         if (critical && !progress.asked.has(critical)) return () => this.#findConfirmation(history, critical, progress);
 
         const isMissing = (id: string | null): boolean => !!id && !history.held.find(id) && !progress.asked.has(id);
-        const edited = unread.find(({ mention }) => isMissing(mention))?.mention;
+        const edited = unread.map(({ mention, corrects }) => mention ?? corrects).find(isMissing);
 
         return edited ? () => this.#ask(progress, edited, () => history.fetch(edited)) : null;
     }

@@ -2,13 +2,11 @@
 import { logged } from "../../model/failureLog.ts";
 import { debounceOnce, Store } from "../../model/store.ts";
 import type { MessageItem } from "../../model/timeline.ts";
-import { serverNow } from "../serverTime.ts";
-import { eventToItem } from "../events/eventToItem.ts";
-import { roomLifetime } from "../events/messageLifetime.ts";
 import type { HeldEvent } from "./heldEvent.ts";
 import { isAlertRoom } from "../events/alertRoom.ts";
 import type { Histories } from "./histories.ts";
 import { LOOK_BACK_EVENTS } from "./lookBack.ts";
+import type { MessageSource } from "./messageSource.ts";
 import { EVENTS_PER_PAGE } from "./pages.ts";
 import type { RoomHistory } from "./roomHistory.ts";
 import type { Unread } from "./unread.ts";
@@ -49,6 +47,7 @@ export class Mentions extends Store<MentionsView> {
     constructor(
         private readonly histories: Histories,
         private readonly unread: Unread,
+        private readonly source: MessageSource,
     ) {
         super({ entries: [], isSearching: true, unchecked: [], hasFailed: false, hasOlder: false });
     }
@@ -60,12 +59,15 @@ export class Mentions extends Store<MentionsView> {
 
     protected override onFirstSubscribe(): void {
         this.#stop = this.histories.onChange((_room, change) => change === "events" && this.#updateSoon());
+        this.#update();
         void this.#load();
     }
 
     protected override onLastUnsubscribe(): void {
         this.#stop?.();
         this.#stop = null;
+        // Nothing keeps them up to date from here on.
+        this.set({ ...this.getSnapshot(), entries: [], isSearching: true });
     }
 
     get #chats(): RoomHistory[] {
@@ -104,6 +106,8 @@ export class Mentions extends Store<MentionsView> {
     }
 
     #update(): void {
+        if (!this.#stop) return;
+
         const recent = new Set(this.#recent());
         const all = this.#chats;
         const entries = all.flatMap((history) => this.#entriesOf(history, recent.has(history)));
@@ -127,12 +131,11 @@ export class Mentions extends Store<MentionsView> {
         const { room } = history;
         const found = this.unread.of(history);
         const unread = new Set([...found.unread.filter((held) => !held.isSeen), ...found.mentions]);
-        const expiredBefore = serverNow() - (roomLifetime(room) ?? Infinity);
         const candidates = new Set([...(includesRead ? history.news.live.events : []), ...found.unread, ...unread]);
 
         const chosen = new Map<string, [HeldEvent, MentionEntry["reason"]]>();
         for (const held of candidates) {
-            const reason = held.kind === "message" && held.at >= expiredBefore && this.#reasonOf(history, held, unread);
+            const reason = held.kind === "message" && this.#reasonOf(history, held, unread);
             if (!reason) continue;
 
             // A thread is listed once: with its first unread reply, or else its last one.
@@ -142,9 +145,9 @@ export class Mentions extends Store<MentionsView> {
         }
 
         return [...chosen.values()].flatMap(([held, reason]) => {
-            const item = eventToItem(room.client, room, held.event);
+            const item = this.source.messageOf(room, held.event);
 
-            return item?.kind === "message" ? [{ roomId: room.roomId, item, reason, isUnread: unread.has(held) }] : [];
+            return item ? [{ roomId: room.roomId, item, reason, isUnread: unread.has(held) }] : [];
         });
     }
 
@@ -175,11 +178,17 @@ export class Mentions extends Store<MentionsView> {
     }
 }
 
+interface MentionParts {
+    histories: Histories;
+    unread: Unread;
+    messageSource: MessageSource;
+}
+
 const instances = new WeakMap<Histories, Mentions>();
 
 /** The list is loaded on demand, so the client does not create it. */
-export function mentionsOf(histories: Histories, unread: Unread): Mentions {
-    const mentions = instances.get(histories) ?? new Mentions(histories, unread);
+export function mentionsOf({ histories, unread, messageSource }: MentionParts): Mentions {
+    const mentions = instances.get(histories) ?? new Mentions(histories, unread, messageSource);
 
     instances.set(histories, mentions);
 

@@ -1,8 +1,7 @@
 /** The requests for pages of a room's or a thread's history. Events are in the timeline's order. */
-import { ClientPrefix, Direction, type IEvent, type MatrixClient } from "matrix-js-sdk";
+import { ClientPrefix, Direction, Filter, type IEvent, type MatrixClient } from "matrix-js-sdk";
 import { UNPROVEN } from "../../continuity/history/history.ts";
 import { apiPath, request, withFailure } from "../request.ts";
-import { without } from "../events/historyPages.ts";
 
 export const EVENTS_PER_PAGE = 100;
 
@@ -30,10 +29,13 @@ export type Towards = "older" | "newer";
 
 const DIRECTIONS = { older: Direction.Backward, newer: Direction.Forward };
 
+const without = (types: string[]): Filter => Filter.fromJson(null, "", { room: { timeline: { not_types: types } } });
+
+/** `from`: null starts at the newest event. */
 export async function fetchRoomPage(
     client: MatrixClient,
     roomId: string,
-    from: string,
+    from: string | null,
     towards: Towards,
     omittedTypes: readonly string[],
 ): Promise<Page> {
@@ -130,7 +132,7 @@ export function fetchEvent(client: MatrixClient, roomId: string, eventId: string
 }
 
 /** An empty page need not be the last one. */
-function toPage(chunk: Raw[], towards: Towards, from: string, next: string | undefined): Page {
+function toPage(chunk: Raw[], towards: Towards, from: string | null, next: string | undefined): Page {
     return {
         events: towards === "older" ? chunk.toReversed() : chunk,
         members: [],

@@ -45,11 +45,31 @@ export class Reading {
         unread.lookBack.onSettled = (history) => this.#sendMarkers(history, null);
     }
 
+    /**
+     * These messages were on the screen, so their edits are read. Returns null if none of those was a correction, and otherwise
+     * the ids of the ones that nothing unread precedes.
+     */
+    markEditsSeen(history: RoomHistory, scope: string, shown: readonly string[]): string[] | null {
+        const { unread } = this.unread.of(history);
+        const edits = shown
+            .map((id) => history.held.editsOf(id).filter((edit) => edit.corrects !== null))
+            .filter((all) => !all.some((edit) => edit.isUndecrypted || this.#awaitsKey(edit)))
+            .flat();
+
+        for (const edit of edits) edit.isSeen = true;
+        if (!edits.some((edit) => unread.includes(edit))) return null;
+        history.onChange("events");
+
+        const inScope = unread.filter((held) => held.scope === scope);
+        const firstLeft = inScope.findIndex((held) => !edits.includes(held));
+
+        return inScope.slice(0, firstLeft === -1 ? undefined : firstLeft).map(({ id }) => id);
+    }
+
     /** These messages of a stretch were on the screen. They and those before them are read. */
     markSeen(history: RoomHistory, scope: string, stretch: Stretch<HeldEvent>, shown: ReadonlySet<string>): void {
         const { events } = stretch;
         const seen = this.#readable(history, scope, events, shown);
-        this.#markEditsSeen(history, scope, shown);
 
         const coveredAfter = (marks: readonly Mark[]): HeldEvent[] =>
             entriesSeen(events, scope, new ReadPositions(events, marks).of(scope), seen);
@@ -107,29 +127,19 @@ export class Reading {
         const unread = new Set(this.unread.of(history).unread);
         const isLocked = (held: HeldEvent): boolean => unread.has(held) && this.isUnreadable(held.event);
 
-        const keyless = [...unread].filter((held) => held.scope === scope && held.event.isDecryptionFailure());
-        for (const held of keyless) if (!this.#awaitedSince.has(held)) this.#awaitedSince.set(held, Date.now());
-
-        const awaited = new Set(keyless.filter((held) => Date.now() - this.#awaitedSince.get(held)! < KEY_WAIT_MS));
+        const awaited = new Set([...unread].filter((held) => held.scope === scope && this.#awaitsKey(held)));
         const end = events.findIndex((held) => awaited.has(held));
         const before = end === -1 ? events : events.slice(0, end);
 
         return new Set(before.filter((held) => shown.has(held.id) && !isLocked(held)).map(({ id }) => id));
     }
 
-    /** An edit that adds a mention can be far from its message, and is read when that message is seen. */
-    #markEditsSeen(history: RoomHistory, scope: string, seen: ReadonlySet<string>): void {
-        const unread = this.unread.of(history).unread.filter((held) => held.scope === scope);
-        const edits = unread.filter((held) => held.isAttachment && seen.has(held.mention ?? ""));
-        if (edits.length === 0) return;
+    /** The wait begins with the first call. */
+    #awaitsKey(held: HeldEvent): boolean {
+        if (!held.event.isDecryptionFailure()) return false;
+        if (!this.#awaitedSince.has(held)) this.#awaitedSince.set(held, Date.now());
 
-        for (const edit of edits) edit.isSeen = true;
-        history.onChange("events");
-
-        const firstLeft = unread.findIndex((held) => !edits.includes(held));
-        const carrier = carrierOf(firstLeft === -1 ? unread : unread.slice(0, firstLeft));
-        if (carrier && this.unread.knowledgeOf(history, scope) === "known")
-            this.#send(history, PRIVATE, scope, carrier.id);
+        return Date.now() - this.#awaitedSince.get(held)! < KEY_WAIT_MS;
     }
 
     #mayMove(history: RoomHistory, scope: string, stretch: Stretch<HeldEvent>, covered: readonly HeldEvent[]): boolean {

@@ -11,6 +11,8 @@ import { logged } from "../../model/failureLog.ts";
 import { Receipts } from "../../model/history/receipts.ts";
 import { Stretches, type LivePart, type SizeLimit } from "../../model/history/stretches.ts";
 import { MAIN, type ServerCounts } from "../../model/history/unread.ts";
+import type { MessageChange } from "../../model/messageChange.ts";
+import { isRefusal } from "../failures.ts";
 import type { RoomPart, SyncPart } from "../sdk/syncParts.ts";
 import { isMinor } from "../events/latestEvents.ts";
 import type { HeldEvent } from "./heldEvent.ts";
@@ -40,6 +42,10 @@ export class RoomHistory {
     gaps = 0;
     /** The last event before the latest of them. */
     beforeGap: HeldEvent | undefined;
+    /** The ids of messages that stay loaded, by who shows them outside of a timeline. */
+    readonly retained = new Map<object, string>();
+    /** The ids of events that the server does not have, or hides from this user. */
+    readonly unavailable = new Set<string>();
     readonly #threads = new Map<string, Stretches<HeldEvent>>();
     /** The newest event of each page that may lack events, with the token after it. */
     readonly #unproven = new Map<string, string>();
@@ -50,12 +56,13 @@ export class RoomHistory {
         readonly room: Room,
         before: string | null,
         readonly onChange: (change: Change) => void,
+        private readonly report: (change: MessageChange) => void,
     ) {
-        this.held = new HeldEvents(
-            room,
-            () => onChange("events"),
-            (id) => void this.fetch(id).catch(logged("roomHistory")),
-        );
+        this.held = new HeldEvents(room, {
+            onChange: () => onChange("events"),
+            onEditLost: (id) => void this.fetch(id).catch(logged("roomHistory")),
+            report,
+        });
         this.receipts = new Receipts(room.myUserId);
         this.timeline = new Stretches(before);
         this.news = new Stretches(before);
@@ -69,6 +76,8 @@ export class RoomHistory {
     /** Returns the new events, and what the device stores of them. `isFirst`: the history was made for this part. */
     addSync(part: RoomPart, sync: SyncPart, isFirst: boolean): { added: HeldEvent[]; stored: StoredPart } {
         const raws = part.timeline?.events ?? [];
+        this.#addChangesInGap(part, sync);
+
         const wasLive = new Set(this.news.live.events);
         const events = this.held.adopt(raws, true);
         const token = part.timeline?.prev_batch ?? null;
@@ -119,8 +128,13 @@ export class RoomHistory {
 
     /** Loads an event that need not be in any stretch, or its current form. */
     async fetch(id: string): Promise<HeldEvent | undefined> {
-        const raw = await this.#once(id, () => fetchEvent(this.room.client, this.room.roomId, id));
-        const [held] = this.adopt({ events: [raw], members: [] });
+        const raw = await this.#once(id, () => fetchEvent(this.room.client, this.room.roomId, id)).catch(
+            (error: unknown) => {
+                if (isRefusal(error)) this.#noteUnavailable(id);
+                throw error;
+            },
+        );
+        const held = this.held.adoptCurrent(raw);
 
         if (held) await this.room.client.decryptEventIfNeeded(held.event);
         this.onChange("events");
@@ -174,9 +188,29 @@ export class RoomHistory {
         if (this.held.size < this.#sweepAt) return;
 
         const kept = new Set(all.flatMap((stretches) => stretches.all.flatMap(({ events }) => events)));
-        const targets = [...this.#threads.keys(), ...[...kept].map(({ relation }) => relation?.target ?? "")];
+        const related = [...kept].map(({ relation }) => relation?.target ?? "");
+        const targets = [...this.#threads.keys(), ...this.retained.values(), ...related];
         this.held.keepOnly(new Set([...kept, ...targets.flatMap((id) => this.held.find(id) ?? [])]));
         this.#sweepAt = this.held.size + LOOSE_MAX;
+    }
+
+    /** They belong to no stretch until the gap is filled, but change their messages at once. */
+    #addChangesInGap({ "io.alphorn.changes": changes }: RoomPart, sync: SyncPart): void {
+        if (changes?.limited) {
+            this.held.keepOnly(new Set());
+            this.restartAt(sync.since ?? sync.next);
+            this.report({ kind: "missed", roomId: this.room.roomId });
+        }
+        if (Array.isArray(changes?.events)) this.held.adopt(changes.events);
+    }
+
+    /** Nobody can be led to such a message, so its edits are no news. */
+    #noteUnavailable(id: string): void {
+        if (this.unavailable.size >= LOOSE_MAX) this.unavailable.clear();
+        this.unavailable.add(id);
+
+        for (const edit of this.held.editsOf(id)) edit.isSeen = true;
+        this.onChange("events");
     }
 
     #addLive(part: LivePart<HeldEvent>): void {

@@ -2,21 +2,18 @@
 import type { MatrixClient } from "matrix-js-sdk";
 import { MAIN, tally, type Tally } from "../../model/history/unread.ts";
 import { notificationLevel } from "../notifications/notificationLevel.ts";
-import { serverNow } from "../serverTime.ts";
-import { roomLifetime, serverLifetimes } from "../events/messageLifetime.ts";
 import type { HeldEvent } from "./heldEvent.ts";
 import type { Histories } from "./histories.ts";
 import { LookBack, type Search } from "./lookBack.ts";
 import type { RoomHistory } from "./roomHistory.ts";
-
-/** A timer cannot wait much longer. */
-const EXPIRY_WAIT_MAX_MS = 3_600_000;
 
 export interface RoomUnread extends Tally<HeldEvent> {
     /** The unread messages of the room and its threads. */
     total: number;
     /** The unread messages that mention the person, oldest first. */
     mentions: readonly HeldEvent[];
+    /** The ids of the messages that have an unread correction, the oldest correction first. */
+    corrected: readonly string[];
 }
 
 /** `beyond`: the first unread message is further back than the client looks by itself. */
@@ -25,7 +22,6 @@ export type Knowledge = "known" | "beyond" | Exclude<Search, "spent">;
 export class Unread {
     readonly lookBack: LookBack;
     readonly #rooms = new WeakMap<RoomHistory, RoomUnread>();
-    readonly #expiryTimers = new WeakMap<RoomHistory, ReturnType<typeof setTimeout>>();
 
     constructor(
         private readonly client: MatrixClient,
@@ -34,9 +30,6 @@ export class Unread {
         histories.onChange((roomId, change) => {
             const history = histories.of(roomId);
             if (history && change === "events") this.#rooms.delete(history);
-        });
-        serverLifetimes.subscribe(() => {
-            for (const history of histories.all) history.onChange("events");
         });
 
         this.lookBack = new LookBack(client, histories, (history) => this.of(history));
@@ -77,30 +70,21 @@ export class Unread {
 
     #count(history: RoomHistory): RoomUnread {
         const { room } = history;
-        const lifetime = roomLifetime(room);
         const found = tally({
             stretches: history.news.all,
             marks: history.receipts.own,
             server: history.serverCounts,
             isMuted: ["mentions", "none"].includes(notificationLevel(this.client, room.roomId)),
-            expiredBefore: lifetime === null ? -Infinity : serverNow() - lifetime,
             isBudgetSpent: this.lookBack.stateOf(history) === "spent",
         });
-
-        clearTimeout(this.#expiryTimers.get(history));
-        if (lifetime !== null && found.unread[0]) {
-            const waitMs = Math.min(found.unread[0].at + lifetime - serverNow() + 1, EXPIRY_WAIT_MAX_MS);
-            this.#expiryTimers.set(
-                history,
-                setTimeout(() => history.onChange("events"), waitMs),
-            );
-        }
 
         const mentioning = found.unread
             .filter((held) => !held.isSeen)
             .flatMap((held) => history.held.find(held.mention ?? "") ?? []);
         const total = [...found.counts.values()].reduce((sum, count) => sum + count, 0);
 
-        return { ...found, total, mentions: [...new Set(mentioning)] };
+        const corrected = new Set(found.corrections.flatMap(({ corrects }) => corrects ?? []));
+
+        return { ...found, total, mentions: [...new Set(mentioning)], corrected: [...corrected] };
     }
 }

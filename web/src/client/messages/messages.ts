@@ -1,5 +1,5 @@
 /** Actions on messages: react, edit, delete, pin, forward. Everything is sent through the outbox. */
-import { ClientEvent, type MatrixClient, type MatrixEvent, type Room } from "matrix-js-sdk";
+import type { MatrixClient, MatrixEvent } from "matrix-js-sdk";
 import {
     type ComposedPreview,
     editContent,
@@ -17,18 +17,16 @@ import { jsonBytes, CONTENT_BYTES_MAX, splitText } from "../../model/splitText.t
 import type { MessageItem, Person, Reaction } from "../../model/timeline.ts";
 import { WritableStore } from "../../model/store.ts";
 import { cleanName, localpart } from "../../model/names.ts";
-import { eventToItem, personOf } from "../events/eventToItem.ts";
+import { personOf } from "../events/eventToItem.ts";
 import { toFailure } from "../failures.ts";
 import type { MessageFiles } from "../media/messageFiles.ts";
-import { serverNow } from "../serverTime.ts";
 import { type AttachedFile, COPIED_FILES } from "../../continuity/outbox/item.ts";
 import type { SessionOutbox } from "./outbox.ts";
-import { roomLifetime } from "../events/messageLifetime.ts";
 import type { Keyring } from "../keyring/keyring.ts";
 import { readerships } from "../timeline/readReceipts.ts";
-import { logged } from "../../model/failureLog.ts";
 import { MemberNames } from "../rooms/memberNames.ts";
 import type { Histories } from "../history/histories.ts";
+import type { MessageSource } from "../history/messageSource.ts";
 import { foldCase, spellingsOf, startPatternOf } from "../../model/folding.ts";
 
 export interface MessageDraft {
@@ -52,9 +50,6 @@ export interface MessagePermissions {
 export class Messages {
     /** Messages that were deleted on this page, while the deletion can still be undone. */
     readonly pendingDeletions = new WritableStore<ReadonlySet<string>>(new Set());
-    /** Changes with the list of ignored users, so that quotes are loaded again. */
-    readonly ignoreListVersion = new WritableStore(0);
-    readonly #fetchedMessages = new Map<string, Promise<MessageItem | null>>();
     readonly memberNames = new MemberNames();
 
     constructor(
@@ -63,13 +58,8 @@ export class Messages {
         private readonly files: MessageFiles,
         private readonly keyring: Keyring,
         private readonly histories: Histories,
-    ) {
-        client.on(ClientEvent.AccountData, (event) => {
-            if (event.getType() !== "m.ignored_user_list") return;
-            this.#fetchedMessages.clear();
-            this.ignoreListVersion.set(this.ignoreListVersion.getSnapshot() + 1);
-        });
-    }
+        private readonly source: MessageSource,
+    ) {}
 
     async sendText(roomId: string, draft: MessageDraft): Promise<void> {
         for (const content of this.textContents(roomId, draft)) await this.send(roomId, "m.room.message", content);
@@ -142,8 +132,8 @@ export class Messages {
 
     /** Undefined until the message is loaded and decrypted. */
     contentOf(roomId: string, item: MessageItem): Content | undefined {
-        const event = this.#find(roomId, item.eventId);
-        return event?.getType() === "m.room.message" && !event.isDecryptionFailure() ? event.getContent() : undefined;
+        const event = this.source.presentEvent(roomId, item.eventId ?? "");
+        return event?.type === "m.room.message" ? event.content : undefined;
     }
 
     /** Adds a reaction, or removes the user's own. */
@@ -198,8 +188,12 @@ export class Messages {
             write,
             edit: there && write && item.own && editable,
             remove: there && may("m.room.redaction") && (item.own || others),
-            pin: there && (state?.maySendStateEvent("m.room.pinned_events", this.#me) ?? false),
+            pin: there && this.mayPin(roomId),
         };
+    }
+
+    mayPin(roomId: string): boolean {
+        return this.client.getRoom(roomId)?.currentState.maySendStateEvent("m.room.pinned_events", this.#me) ?? false;
     }
 
     /** Returns true if this user may mention everybody in the room. */
@@ -236,31 +230,8 @@ export class Messages {
 
     /** The copy of a message that is forwarded; null if the message is not loaded. */
     copyOf(roomId: string, item: MessageItem): { type: string; content: Content } | null {
-        const event = this.#find(roomId, item.eventId);
-        return event ? { type: event.getType(), content: forwardContent(structuredClone(event.getContent())) } : null;
-    }
-
-    /** A message by its id, loaded from the server if necessary. */
-    message(roomId: string, eventId: string): Promise<MessageItem | null> {
-        const key = `${roomId} ${eventId}`;
-        const room = this.client.getRoom(roomId);
-        if (!room) return Promise.resolve(null);
-        const here = this.#find(roomId, eventId);
-        if (here) return this.#decryptedItem(room, here);
-        let asked = this.#fetchedMessages.get(key);
-        if (!asked) {
-            asked = this.client
-                .fetchRoomEvent(roomId, eventId)
-                .then((raw) => this.#decryptedItem(room, this.client.getEventMapper()({ ...raw, room_id: roomId })))
-                .catch(() => {
-                    this.#fetchedMessages.delete(key);
-                    return null;
-                });
-            this.#fetchedMessages.set(key, asked);
-            if (this.#fetchedMessages.size > 300)
-                this.#fetchedMessages.delete(this.#fetchedMessages.keys().next().value!);
-        }
-        return asked;
+        const event = this.source.presentEvent(roomId, item.eventId ?? "");
+        return event ? { type: event.type, content: forwardContent(structuredClone(event.content)) } : null;
     }
 
     readBy(roomId: string, eventId: string): Person[] {
@@ -319,13 +290,5 @@ export class Messages {
 
     #threadPosition(roomId: string, root: string): ThreadPosition {
         return { root, last: this.histories.of(roomId)?.held.repliesTo(root).at(-1)?.id ?? root };
-    }
-
-    async #decryptedItem(room: Room, event: MatrixEvent): Promise<MessageItem | null> {
-        await this.client.decryptEventIfNeeded(event).catch(logged("messages"));
-        const life = roomLifetime(room);
-        if (life !== null && event.getTs() < serverNow() - life) return null;
-        const item = eventToItem(this.client, room, event);
-        return item?.kind === "message" ? item : null;
     }
 }

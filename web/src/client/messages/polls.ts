@@ -3,7 +3,7 @@ import { MatrixEventEvent, RoomEvent, type MatrixClient, type MatrixEvent, type 
 import { debounceOnce, Store } from "../../model/store.ts";
 import { endEvent, pollOf, tally, voteEvent, voteAnswers, type Poll, type Tally, type Vote } from "../../model/poll.ts";
 import type { SessionOutbox } from "./outbox.ts";
-import { relationOf } from "../timeline/pendingChanges.ts";
+import { relationOf } from "../events/pendingChanges.ts";
 import { logged, logFailure } from "../../model/failureLog.ts";
 import { maySend } from "./sendRights.ts";
 

@@ -5,6 +5,7 @@
 import { createClient, type MatrixClient } from "matrix-js-sdk";
 import { RETENTION_TYPES } from "../../model/messageLifetime.ts";
 import type { RoomSummary } from "../../model/roomSummary.ts";
+import type { MessageSource } from "../history/messageSource.ts";
 import { request } from "../request.ts";
 import { RoomList } from "./roomList.ts";
 import { applySyncResponse } from "../sdk/internals.ts";
@@ -38,7 +39,7 @@ interface SlidingResponse {
 }
 
 /** Returns no rooms for a small account, whose first sync is short anyway. */
-export async function fetchRecentRooms(client: MatrixClient): Promise<readonly RoomSummary[]> {
+export async function fetchRecentRooms(client: MatrixClient, source: MessageSource): Promise<readonly RoomSummary[]> {
     const body = {
         lists: {
             recent: { ...OF_EACH_ROOM, ranges: [[0, RECENT_MAX - 1]] },
@@ -48,11 +49,15 @@ export async function fetchRecentRooms(client: MatrixClient): Promise<readonly R
     };
     const prefix = "/_matrix/client/unstable/org.matrix.simplified_msc3575";
     const answer = await request<SlidingResponse>(client, "POST", "/sync", body, undefined, prefix);
-    return (answer.lists?.recent?.count ?? 0) > RECENT_MAX ? summariesOf(answer, client.getSafeUserId()) : [];
+    return (answer.lists?.recent?.count ?? 0) > RECENT_MAX ? summariesOf(answer, client.getSafeUserId(), source) : [];
 }
 
 /** A separate client without a network reads the rooms, so that the real one never has a part of a room's state. */
-async function summariesOf(answer: SlidingResponse, userId: string): Promise<readonly RoomSummary[]> {
+async function summariesOf(
+    answer: SlidingResponse,
+    userId: string,
+    source: MessageSource,
+): Promise<readonly RoomSummary[]> {
     const reader = createClient({ baseUrl: "", userId, fetchFn: () => Promise.reject(new TypeError("no network")) });
     const accountData = answer.extensions?.account_data;
     const rooms = { join: {} as Record<string, object>, invite: {} as Record<string, object> };
@@ -61,7 +66,7 @@ async function summariesOf(answer: SlidingResponse, userId: string): Promise<rea
         if (room.membership === "join") rooms.join[id] = joinedRoom(room, accountData?.rooms?.[id]);
     }
     await applySyncResponse(reader, { rooms, account_data: { events: accountData?.global } });
-    return RoomList.summariesOf(reader);
+    return RoomList.summariesOf(reader, source);
 }
 
 /** The room as `/sync` would return it. */

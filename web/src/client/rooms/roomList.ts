@@ -16,7 +16,6 @@ import { compareRooms, isSameSummary, type Preview, type RoomSummary } from "../
 import { PHONE_CALL } from "../../model/telephones.ts";
 import type { Priority } from "../../model/timeline.ts";
 import { debounceOnce, Store } from "../../model/store.ts";
-import { classLifetime, roomLifetime, serverLifetimes } from "../events/messageLifetime.ts";
 import { notificationLevel } from "../notifications/notificationLevel.ts";
 import { priorityOf, unconfirmedCritical } from "../events/priority.ts";
 import { previewOf } from "../events/preview.ts";
@@ -24,6 +23,7 @@ import { lateArrivalOf } from "../events/eventToItem.ts";
 import { RESIDENCY, residencyLabels } from "../../model/sites.ts";
 import { latestEvents } from "../events/latestEvents.ts";
 import type { Histories } from "../history/histories.ts";
+import type { MessageSource } from "../history/messageSource.ts";
 import type { Unread } from "../history/unread.ts";
 import { isLargeRoom } from "../sdk/largeRooms.ts";
 import { isAlertRoom } from "../events/alertRoom.ts";
@@ -57,13 +57,14 @@ export class RoomList extends Store<readonly RoomSummary[]> {
         private readonly client: MatrixClient,
         private readonly histories: Histories | null,
         private readonly unread: Unread | null,
+        private readonly source: MessageSource,
     ) {
         super([]);
     }
 
     /** The rooms that a client has now, with the server's counts. */
-    static summariesOf(client: MatrixClient): readonly RoomSummary[] {
-        const list = new RoomList(client, null, null);
+    static summariesOf(client: MatrixClient, source: MessageSource): readonly RoomSummary[] {
+        const list = new RoomList(client, null, null, source);
         list.#update();
         return list.getSnapshot();
     }
@@ -84,7 +85,6 @@ export class RoomList extends Store<readonly RoomSummary[]> {
             if (["m.direct", "m.push_rules", "m.ignored_user_list"].includes(event.getType())) this.#markAllDirty();
         });
         client.on(ClientEvent.Sync, () => this.#scheduleUpdate());
-        serverLifetimes.subscribe(() => this.#markAllDirty());
         this.#markAllDirty();
     }
 
@@ -220,7 +220,7 @@ export class RoomList extends Store<readonly RoomSummary[]> {
             lowPriority: "m.lowpriority" in room.tags,
             critical: unconfirmedCritical(room, events, this.histories?.of(room.roomId)?.held.reactions),
             lastAt: last ? arrivalOf(last.event) : (invite?.getTs() ?? room.getLastActiveTimestamp()),
-            preview: this.#stablePreview(room.roomId, last),
+            preview: last?.preview ?? null,
             typing: room
                 .getMembersWithMembership("join")
                 .filter((member) => member.typing && member.userId !== me && !this.client.isUserIgnored(member.userId))
@@ -231,16 +231,7 @@ export class RoomList extends Store<readonly RoomSummary[]> {
             duty: dutyChatOf(room),
             successor: successorOf(room),
             residency: residency.length > 0 ? residency : undefined,
-            disappearing: roomLifetime(room) !== null && classLifetime(room) === null,
         };
-    }
-
-    /** Keeps the previous preview until the new message has been decrypted. */
-    #stablePreview(roomId: string, last: { event: MatrixEvent; preview: Preview } | null): Preview | null {
-        if (!last) return null;
-        const closed = last.preview.kind === "locked" && !last.event.isDecryptionFailure();
-        const before = closed ? this.find(roomId) : undefined;
-        return before?.preview && before.lastAt === arrivalOf(last.event) ? before.preview : last.preview;
     }
 
     /** A gap has no effect on the latest message, and a critical one before it still needs its confirmation. */
@@ -251,7 +242,10 @@ export class RoomList extends Store<readonly RoomSummary[]> {
     }
 
     /** `isSilent`: not even messages with priority stand out. */
-    #unreadOf(room: Room, isSilent: boolean): Pick<RoomSummary, "unread" | "mentions" | "priority" | "isLowerBound"> {
+    #unreadOf(
+        room: Room,
+        isSilent: boolean,
+    ): Pick<RoomSummary, "unread" | "mentions" | "corrections" | "priority" | "isLowerBound"> {
         const history = this.histories?.of(room.roomId);
         if (!history || !this.unread) {
             const unread = room.getUnreadNotificationCount(NotificationCountType.Total);
@@ -263,13 +257,14 @@ export class RoomList extends Store<readonly RoomSummary[]> {
             };
         }
 
-        const { unread, total, mentions, open } = this.unread.of(history);
+        const { unread, total, mentions, corrected, open } = this.unread.of(history);
         const marked = isSilent ? [] : unread.filter(({ kind }) => kind === "message");
         const priorities = new Set(marked.map(({ event }) => priorityOf(room, event)));
 
         return {
             unread: total,
             mentions: Math.max(mentions.length, open.size > 0 ? history.serverCounts.mentions : 0),
+            corrections: corrected.length || undefined,
             priority: PRIORITIES.find((priority) => priorities.has(priority)) ?? null,
             isLowerBound: open.size > 0 || undefined,
         };
@@ -278,14 +273,17 @@ export class RoomList extends Store<readonly RoomSummary[]> {
     #lastPreview(
         room: Room,
         events: readonly { event: MatrixEvent }[],
-    ): { event: MatrixEvent; preview: Preview } | null {
+    ): { event: MatrixEvent; preview: Preview | null } | null {
         for (const { event } of latestEvents(events, EVENTS_MAX)) {
             if (event.isEncrypted() && event.getClearContent() === null && !event.isDecryptionFailure()) {
                 void this.client.decryptEventIfNeeded(event);
             }
             if (event.getType() === EventType.Reaction) continue;
-            const preview = previewOf(event, this.client.getSafeUserId(), room);
-            if (preview) return { event, preview };
+            const item = this.source.messageOf(room, event);
+            if (!item) continue;
+
+            const isDecrypting = item.content.type === "locked" && item.content.reason === "decrypting";
+            return { event, preview: isDecrypting ? null : previewOf(item) };
         }
         return null;
     }

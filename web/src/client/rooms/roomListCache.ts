@@ -1,6 +1,6 @@
 /**
  * The room list of the last session, stored encrypted on this device. The page shows it immediately, while the SDK
- * reads the rooms. It contains message previews, so it is never stored unencrypted.
+ * reads the rooms. It contains their names, so it is never stored unencrypted.
  */
 import type { RoomSummary } from "../../model/roomSummary.ts";
 import type { Readable } from "../../model/store.ts";
@@ -35,7 +35,10 @@ export interface CachedRoomList {
 /** Returns an empty list if nothing is stored. */
 export async function readRoomListCache(vault: Vault, user: string): Promise<CachedRoomList> {
     const stored = await vault.get<StoredRoomList>(ENTRY).catch(logged("roomListCache", null));
-    if (stored?.form !== VERSION || stored.user !== user) return { rooms: [], spaces: [] };
+    if (stored?.form !== VERSION || stored.user !== user) {
+        if (stored) await deleteRoomListCache(vault).catch(logged("roomListCache"));
+        return { rooms: [], spaces: [] };
+    }
     return {
         rooms: stored.rooms,
         spaces: stored.spaces.map((space) => ({ ...space, descendants: new Set(space.descendants) })),
@@ -46,13 +49,13 @@ export async function deleteRoomListCache(vault: Vault): Promise<void> {
     await vault.remove(ENTRY);
 }
 
-/** Removes what changes quickly, and previews of disappearing messages. */
+/** Removes what changes quickly, and the previews, which would be copies of messages. */
 export function cacheableRooms(rooms: readonly RoomSummary[]): RoomSummary[] {
     return rooms.map((room) => ({
         ...room,
         typing: [],
         critical: null,
-        preview: room.disappearing ? null : room.preview,
+        preview: null,
     }));
 }
 

@@ -17,7 +17,7 @@ const { getSyncParams } = syncPrototype;
 
 /**
  * Leaves out the presence of a crowd, and accepts its reactions, which the server gathers. A client that is catching up
- * keeps the server's low limit of events.
+ * keeps the server's low limit of events, and is told of the edits and deletions in the gap.
  */
 export function filterSyncsForCrowds(): void {
     syncPrototype.getSyncParams = function (options, since) {
@@ -25,8 +25,8 @@ export function filterSyncsForCrowds(): void {
         if (!params.filter?.startsWith("{")) return params;
 
         const filter = JSON.parse(params.filter) as IFilterDefinition;
-        if (params.timeout)
-            filter.room = { ...filter.room, timeline: { ...filter.room?.timeline, limit: LIVE_EVENTS_MAX } };
+        const timeline = { ...filter.room?.timeline, "io.alphorn.changes": true };
+        filter.room = { ...filter.room, timeline: params.timeout ? { ...timeline, limit: LIVE_EVENTS_MAX } : timeline };
 
         const limited = { ...filter, "io.alphorn.presence_members_max": PRESENCE_MEMBERS_MAX };
         return { ...params, filter: JSON.stringify(limited) };

@@ -9,6 +9,8 @@ interface Counts {
 
 export interface RoomPart {
     timeline?: { events?: Partial<IEvent>[]; limited?: boolean; prev_batch?: string | null };
+    /** The edits and deletions in the gap before a limited timeline. `limited`: there were too many. */
+    "io.alphorn.changes"?: { events?: Partial<IEvent>[]; limited?: boolean };
     ephemeral?: { events?: { type?: string; content?: unknown }[] };
     unread_notifications?: Counts;
     unread_thread_notifications?: Record<string, Counts>;

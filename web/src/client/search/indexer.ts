@@ -1,18 +1,25 @@
 /**
- * Adds messages of encrypted rooms to the search index: new ones immediately, older ones slowly in the background. The
- * index never leaves this device.
+ * Keeps the search index of encrypted rooms in step with `MessageSource`. The index never leaves this device.
+ *
+ * Messages are added when they are decrypted, and older ones slowly in the background. A deletion or an expiry removes the text,
+ * and so does an edit, after which the message is added again in its present form. A message without its key is kept without text,
+ * so that the search can say what it has not covered.
  */
-import { MatrixEventEvent, RoomEvent, type MatrixClient, type MatrixEvent, type Room } from "matrix-js-sdk";
-import type { RoomProgress } from "../../model/indexProtocol.ts";
-import type { HitKind, SearchDoc } from "../../model/search.ts";
-import { idle } from "../../model/idle.ts";
-import { debounceOnce, Store } from "../../model/store.ts";
-import { messageContent } from "../events/eventToItem.ts";
-import { fetchHistoryPage } from "../events/historyPages.ts";
-import type { LocalIndex } from "./localIndex.ts";
+import { MatrixEventEvent, RoomEvent, type MatrixEvent, type Room } from "matrix-js-sdk";
 import { logged, logFailure } from "../../model/failureLog.ts";
+import { idle } from "../../model/idle.ts";
+import type { IndexResponse, IndexState, RoomProgress } from "../../model/indexProtocol.ts";
+import type { IndexChange, MessageRef, SearchDoc } from "../../model/search.ts";
+import { debounceOnce, Store } from "../../model/store.ts";
 import { DAY_MS } from "../../model/time.ts";
+import type { MessageItem } from "../../model/timeline.ts";
+import type { AlphornClient } from "../client.ts";
+import { expiredBefore } from "../events/messageLifetime.ts";
+import type { RoomHistory } from "../history/roomHistory.ts";
 import { isLargeRoom } from "../sdk/largeRooms.ts";
+import { serverNow } from "../serverTime.ts";
+import type { LocalIndex } from "./localIndex.ts";
+import { searchDocOf } from "./searchDoc.ts";
 
 export interface IndexStatus {
     /** Older messages are being added. */
@@ -22,234 +29,360 @@ export interface IndexStatus {
     /** All encrypted rooms are indexed back to this time; 0 if they are indexed completely. */
     since: number;
     hasOlder: boolean;
+    /** The number of messages that cannot be searched because their key is missing, by room. */
+    locked: Readonly<Record<string, number>>;
+    /** The rooms whose messages could not all be loaded. */
+    failed: readonly string[];
+    /** Increases whenever a search could have another result. */
+    version: number;
+}
+
+export type IndexerParts = Pick<
+    AlphornClient,
+    "sdk" | "histories" | "messageSource" | "unread" | "indexBacklog" | "isUpToDate"
+> & { security: { subscribe(listener: () => void): () => void; getSnapshot(): KeyAccess } };
+
+interface KeyAccess {
+    state: string;
+    canDecryptBackup: boolean;
 }
 
 const INITIAL_PERIOD_MS = 60 * DAY_MS;
-const EVENTS_PER_PAGE = 100;
 /** Most events of a large room, and without text. */
 const CROWD_EVENT_TYPES = ["m.reaction", "m.room.member"];
 const PAUSE_MS = 250;
 const IDLE_TIMEOUT_MS = 2_000;
-const NO_PROGRESS: RoomProgress = { from: null, oldest: Number.POSITIVE_INFINITY, newest: 0, complete: false };
-
-const KINDS: Record<string, HitKind> = {
-    image: "picture",
-    video: "picture",
-    audio: "voice",
-    voice: "voice",
-    file: "file",
-};
-
-/** Returns null for events without text. */
-export function toSearchDoc(event: MatrixEvent): SearchDoc | null {
-    const id = event.getId();
-    const sender = event.getSender();
-    const room = event.getRoomId();
-    if (!id || !sender || !room || event.isState() || event.isRedacted() || event.isDecryptionFailure()) return null;
-    const relation = event.getRelation();
-    const replaced = relation?.rel_type === "m.replace" ? relation.event_id : undefined;
-    const content = event.getContent();
-    const poll = (content["m.poll"] ?? content["org.matrix.msc3381.poll.start"]) as
-        | { question?: Record<string, unknown> }
-        | undefined;
-    if (poll) {
-        const question = poll.question?.["m.text"] ?? poll.question?.["org.matrix.msc1767.text"];
-        const words = Array.isArray(question) ? (question[0] as { body?: unknown } | undefined)?.body : question;
-        return typeof words === "string"
-            ? { id, room, sender, at: event.getTs(), text: words, kind: "poll", edit: 0 }
-            : null;
-    }
-    if (event.getType() !== "m.room.message") return null;
-    const message = messageContent(((replaced && content["m.new_content"]) || content) as Record<string, unknown>);
-    const about = { id: replaced ?? id, room, sender, at: event.getTs(), edit: replaced ? event.getTs() : 0 };
-    if (message.type === "text" || message.type === "location")
-        return message.body ? { ...about, text: message.body, kind: "text" } : null;
-    if ("file" in message && message.type !== "sticker") {
-        const caption = "caption" in message && message.caption ? `${message.caption}\n` : "";
-        return { ...about, text: caption + message.file.name, kind: KINDS[message.type] ?? "file" };
-    }
-    return null;
-}
+const FLUSH_DELAY_MS = 300;
+/** Keys arrive one after the other. */
+const KEYS_DELAY_MS = 2_000;
+/** Less than this is the correction of a clock, not a longer lifetime. */
+const EXPIRY_TOLERANCE_MS = 60_000;
 
 export class Indexer extends Store<IndexStatus> {
     #rooms: Record<string, RoomProgress> = {};
+    #state: IndexState = { size: 0, locked: {}, prunedBefore: 0 };
     #docs: SearchDoc[] = [];
-    #removedIds: string[] = [];
+    #outdated: readonly MessageRef[] = [];
+    readonly #failed = new Set<string>();
+    /** The rooms to read again, because keys have arrived. */
+    readonly #unlocked = new Set<string>();
+    readonly #wasLocked = new WeakSet<MatrixEvent>();
+    #opened: Promise<void> | null = null;
+    #flushed: Promise<void> = Promise.resolve();
+    #isReloading = false;
     #stopped = false;
     #busy = false;
-    readonly #scheduleUpdate = debounceOnce(() => void this.#flush(), 500);
+    /** The earliest time back to which somebody has asked while the rooms were being read. */
+    #wanted: number | null = null;
+    #subscriptions: (() => void)[] = [];
+    readonly #flushSoon = debounceOnce(() => void this.flush(), FLUSH_DELAY_MS);
+    readonly #readUnlockedSoon = debounceOnce(() => void this.readRecent(), KEYS_DELAY_MS);
 
     constructor(
-        private readonly client: MatrixClient,
+        private readonly parts: IndexerParts,
         private readonly index: LocalIndex,
     ) {
-        super({ reading: false, size: 0, since: 0, hasOlder: false });
+        super({ reading: true, size: 0, since: 0, hasOlder: false, locked: {}, failed: [], version: 0 });
     }
 
-    async start(key: CryptoKey): Promise<void> {
-        const { size, rooms } = await this.index.open(key);
-        this.#rooms = rooms;
-        this.set({ ...this.getSnapshot(), size });
-        this.client.on(RoomEvent.Timeline, this.#onEvent);
-        this.client.on(MatrixEventEvent.Decrypted, this.#onDecrypted);
-        this.client.on(RoomEvent.Redaction, this.#onRedaction);
-        this.client.on(RoomEvent.MyMembership, this.#onMembership);
-        await this.read(Date.now() - INITIAL_PERIOD_MS);
+    /** From here on, the index follows all changes. It makes no request for older messages. */
+    open(key: Promise<CryptoKey>): Promise<void> {
+        this.#opened ??= this.#open(key);
+
+        return this.#opened;
     }
 
     stop(): void {
         this.#stopped = true;
-        this.client.off(RoomEvent.Timeline, this.#onEvent);
-        this.client.off(MatrixEventEvent.Decrypted, this.#onDecrypted);
-        this.client.off(RoomEvent.Redaction, this.#onRedaction);
-        this.client.off(RoomEvent.MyMembership, this.#onMembership);
+        for (const stop of this.#subscriptions.splice(0)) stop();
     }
 
-    /** Indexes all encrypted rooms back to `until`, the most recently active rooms first. */
-    async read(until: number): Promise<void> {
-        if (this.#busy || this.#stopped) return;
-        this.#busy = true;
-        this.set({ ...this.getSnapshot(), reading: true });
-        for (const room of this.#encryptedRooms()) {
-            if (this.#stopped) break;
-            // After a failure the room is read again next time.
-            await this.#readRoom(room, until).catch(logged("indexer"));
-        }
-        await this.#flush();
-        this.#busy = false;
-        this.set({ ...this.getSnapshot(), reading: false, ...this.#coverage() });
+    /** Adds what is missing of the last weeks. A room that is up to date costs no request. */
+    readRecent(): Promise<void> {
+        return this.#read(serverNow() - INITIAL_PERIOD_MS);
     }
 
     /** Indexes another period, for searches in older messages. */
-    async readOlder(): Promise<void> {
-        const { since } = this.getSnapshot();
-        await this.read((since || Date.now()) - 2 * INITIAL_PERIOD_MS);
+    readOlder(): Promise<void> {
+        return this.#read((this.getSnapshot().since || serverNow()) - 2 * INITIAL_PERIOD_MS);
     }
 
-    #encryptedRooms(): Room[] {
-        return this.client
-            .getRooms()
-            .filter((room) => room.getMyMembership() === "join" && room.hasEncryptionStateEvent())
-            .sort((a, b) => b.getLastActiveTimestamp() - a.getLastActiveTimestamp());
+    /** Tries the messages again whose keys were missing, and the rooms that could not be loaded. */
+    retry(): Promise<void> {
+        for (const roomId of Object.keys(this.#state.locked)) this.#unlocked.add(roomId);
+
+        return this.readRecent();
     }
 
-    async #readRoom(room: Room, until: number): Promise<void> {
-        let progress = this.#rooms[room.roomId] ?? NO_PROGRESS;
-        // First from the newest message to the indexed ones, then further back from the oldest.
-        if (progress.newest === 0 || room.getLastActiveTimestamp() > progress.newest)
-            progress = await this.#catchUp(room, progress, until);
-        while (!progress.complete && progress.from !== null && progress.oldest > until && !this.#stopped) {
-            const page = await this.#indexPage(room, progress.from);
-            progress = {
-                ...progress,
-                from: page.next,
-                complete: page.next === null,
-                oldest: Math.min(progress.oldest, page.oldest),
-            };
-            await this.#saveProgress(room.roomId, progress);
-        }
+    /** Resolves when the index has all that has happened so far. */
+    flush(): Promise<void> {
+        this.#flushed = this.#flushed.then(() => this.#flush()).catch(logged("indexer"));
+
+        return this.#flushed;
     }
 
-    async #catchUp(room: Room, before: RoomProgress, until: number): Promise<RoomProgress> {
-        let newest = before.newest;
-        let oldest = Number.POSITIVE_INFINITY;
-        let from: string | null = null;
-        for (;;) {
-            const page: { next: string | null; oldest: number; newest: number } = await this.#indexPage(room, from);
-            newest = Math.max(newest, page.newest);
-            oldest = Math.min(oldest, page.oldest);
-            from = page.next;
-            const met = before.newest > 0 && page.oldest <= before.newest;
-            if (met || from === null || oldest <= until || this.#stopped) {
-                // If there is no gap, indexing continues from the earlier position.
-                const progress = met
-                    ? { ...before, newest, oldest: Math.min(before.oldest, oldest) }
-                    : { from, newest, oldest, complete: from === null };
-                await this.#saveProgress(room.roomId, progress);
-                return progress;
+    async #open(key: Promise<CryptoKey>): Promise<void> {
+        const { sdk, indexBacklog, security, isUpToDate } = this.parts;
+        const opened = await this.index.open(await key);
+        this.#rooms = opened.rooms ?? {};
+        this.#take(opened);
+
+        let access = keyAccessOf(security.getSnapshot());
+        const onSecurity = (): void => {
+            const [before, now] = [access, keyAccessOf(security.getSnapshot())];
+            access = now;
+            if (now > before) void this.retry();
+        };
+        sdk.on(MatrixEventEvent.Decrypted, this.#onDecrypted).on(RoomEvent.MyMembership, this.#forgetLeftRooms);
+        this.#subscriptions = [
+            () =>
+                sdk
+                    .off(MatrixEventEvent.Decrypted, this.#onDecrypted)
+                    .off(RoomEvent.MyMembership, this.#forgetLeftRooms),
+            indexBacklog.subscribe(() => indexBacklog.getSnapshot() && this.#flushSoon()),
+            isUpToDate.subscribe(this.#forgetLeftRooms),
+            security.subscribe(onSecurity),
+        ];
+
+        this.#forgetLeftRooms();
+        void this.flush();
+    }
+
+    /** Indexes all encrypted rooms back to `until`, the most recently active rooms first. */
+    async #read(until: number): Promise<void> {
+        this.#wanted = Math.min(this.#wanted ?? until, until);
+        if (this.#busy) return;
+
+        this.#busy = true;
+        const isOpen = await this.#opened?.then(() => true, logged("indexer", false));
+        while (this.#wanted !== null && !this.#stopped) {
+            const wanted: number = this.#wanted;
+            this.#wanted = null;
+
+            for (const history of this.#encryptedRooms()) {
+                const isRead =
+                    isOpen && (await this.#readRoom(history, wanted).then(() => true, logged("indexer", false)));
+                if (isRead) this.#failed.delete(history.room.roomId);
+                else this.#failed.add(history.room.roomId);
             }
+            await this.flush();
+        }
+
+        this.#busy = false;
+        this.#publish({ reading: false });
+    }
+
+    #encryptedRooms(): RoomHistory[] {
+        return this.parts.histories.all
+            .filter(({ room }) => room.hasEncryptionStateEvent())
+            .sort((a, b) => b.room.getLastActiveTimestamp() - a.room.getLastActiveTimestamp());
+    }
+
+    async #readRoom(history: RoomHistory, wanted: number): Promise<void> {
+        const { room } = history;
+        const stored = this.#rooms[room.roomId];
+        const hasLongerLifetime = (stored?.expiredBefore ?? -Infinity) > expiredBefore(room) + EXPIRY_TOLERANCE_MS;
+        const hasNewKeys = this.#unlocked.delete(room.roomId) && room.roomId in this.#state.locked;
+        if (stored?.isChecked && (hasLongerLifetime || hasNewKeys))
+            await this.#saveProgress(room.roomId, { ...stored, isChecked: false, expiredBefore: undefined });
+
+        // First from the newest message to the indexed ones, then further back from the oldest.
+        const until = Math.max(wanted, expiredBefore(room));
+        let progress = await this.#catchUp(history, until);
+        while (progress && progress.from !== null && progress.oldest > until && !this.#stopped) {
+            const page = await this.#indexPage(room, progress.from);
+            const oldest = Math.min(progress.oldest, page.oldest);
+            progress = await this.#saveProgress(
+                room.roomId,
+                { ...progress, from: page.next, complete: page.next === null, oldest },
+                progress,
+            );
         }
     }
 
-    async #indexPage(
-        room: Room,
-        from: string | null,
-    ): Promise<{ next: string | null; oldest: number; newest: number }> {
+    /** Returns undefined if the room was forgotten meanwhile. */
+    async #catchUp(history: RoomHistory, until: number): Promise<RoomProgress | undefined> {
+        const { room, news } = history;
+        const before = this.#rooms[room.roomId];
+        const { events } = news.live;
+
+        if (before?.isChecked && !history.hasUnproven && (events[0]?.at ?? Infinity) <= before.newest) {
+            const fresh = events.filter(({ at }) => at > before.newest);
+            if (fresh.length === 0) return before;
+
+            await this.parts.unread.lookBack.decrypt(fresh);
+            for (const { event } of fresh) this.#add(room.roomId, this.parts.messageSource.decrypted(event));
+            await this.flush();
+
+            return this.#saveProgress(
+                room.roomId,
+                { ...before, newest: Math.max(...fresh.map(({ at }) => at)) },
+                before,
+            );
+        }
+
+        // What is in the index can have changed at any time since, so there must be no gap after it.
+        const known = before?.isChecked ? before : undefined;
+        const limit = Math.max(known?.newest ?? Math.min(until, before?.oldest ?? until), expiredBefore(room));
+        let [newest, oldest] = [0, serverNow()];
+        let from: string | null = null;
+        do {
+            const page: PageSpan = await this.#indexPage(room, from);
+            [newest, oldest, from] = [Math.max(newest, page.newest), Math.min(oldest, page.oldest), page.next];
+            if (this.#stopped) return undefined;
+        } while (from !== null && oldest > limit);
+
+        const progress = known
+            ? { ...known, newest: Math.max(newest, known.newest) }
+            : { from, newest, oldest, complete: from === null, isChecked: true };
+
+        return this.#saveProgress(room.roomId, progress, before);
+    }
+
+    async #indexPage(room: Room, from: string | null): Promise<PageSpan> {
+        this.#publish({ reading: true });
+
         // Only complete pages are stored for reading offline.
-        const omitted = isLargeRoom(room) ? CROWD_EVENT_TYPES : undefined;
-        const { events, next } = await fetchHistoryPage(this.client, room.roomId, from, EVENTS_PER_PAGE, omitted);
-        for (const event of events) this.#indexEvent(event);
-        await this.#flush();
+        const omittedTypes = isLargeRoom(room) ? CROWD_EVENT_TYPES : [];
+        const { items, times, next, isUnproven } = await this.parts.messageSource.page(room.roomId, from, {
+            omittedTypes,
+        });
+        for (const item of items) if (item.kind === "message") this.#add(room.roomId, item);
+        await this.flush();
+        if (isUnproven) throw new Error("the page may lack messages");
+
         // Leaves time for other work.
         await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
         await idle(IDLE_TIMEOUT_MS);
-        const times = events.map((event) => event.getTs());
-        return { next, oldest: Math.min(...times, Number.POSITIVE_INFINITY), newest: Math.max(...times, 0) };
+
+        return { next, oldest: Math.min(...times), newest: Math.max(...times, 0) };
     }
 
-    async #saveProgress(room: string, progress: RoomProgress): Promise<void> {
-        // JSON has no infinite numbers.
-        const finite = { ...progress, oldest: Number.isFinite(progress.oldest) ? progress.oldest : Date.now() };
-        this.#rooms[room] = finite;
-        await this.index.progress(room, finite);
-        this.set({ ...this.getSnapshot(), ...this.#coverage() });
+    /** `before`: what it continues. If the room was forgotten since, the progress is void. */
+    async #saveProgress(
+        roomId: string,
+        progress: RoomProgress,
+        before?: RoomProgress,
+    ): Promise<RoomProgress | undefined> {
+        if (before && !this.#rooms[roomId]) return undefined;
+
+        this.#rooms[roomId] = progress;
+        await this.index.progress(roomId, progress);
+        this.#publish();
+
+        return progress;
     }
 
-    /** How far back all rooms are indexed. Called after each page, so it must not iterate over the rooms of the SDK. */
-    #coverage(): { since: number; hasOlder: boolean } {
-        const unfinished = Object.values(this.#rooms).filter((one) => !one.complete && one.newest > 0);
-        return {
-            since: unfinished.length === 0 ? 0 : Math.max(...unfinished.map((one) => one.oldest)),
-            hasOlder: unfinished.length > 0,
-        };
-    }
+    readonly #onDecrypted = (event: MatrixEvent): void => {
+        const { messageSource, histories } = this.parts;
+        const roomId = event.getRoomId() ?? "";
+        const edited = event.isRelation("m.replace") && histories.find(roomId, event.getRelation()?.event_id ?? "");
 
-    readonly #onEvent = (event: MatrixEvent, room: Room | undefined): void => {
-        if (!room?.hasEncryptionStateEvent() || event.status !== null) return;
-        if (event.isBeingDecrypted() || event.getType() === "m.room.encrypted") return;
-        this.#indexEvent(event);
-    };
+        // Scheduled messages are decrypted too, but are in no room yet. Pages are added as a whole.
+        if (histories.find(roomId, event.getId() ?? "") === event || this.#wasLocked.has(event))
+            this.#add(roomId, messageSource.decrypted(edited || event));
 
-    readonly #onDecrypted = (event: MatrixEvent): void => this.#indexEvent(event);
-
-    readonly #onRedaction = (event: MatrixEvent): void => {
-        const id = event.event.redacts ?? (event.getContent().redacts as string | undefined);
-        if (!id) return;
-        this.#removedIds.push(id);
-        this.#scheduleUpdate();
-    };
-
-    readonly #onMembership = (room: Room, membership: string): void => {
-        if (membership !== "leave" && membership !== "ban") return;
-        delete this.#rooms[room.roomId];
-        void this.index.forgetRoom(room.roomId).catch(logged("indexer"));
-    };
-
-    #indexEvent(event: MatrixEvent): void {
-        if (!event.isEncrypted()) return;
-        if (event.isRedacted()) {
-            const id = event.getId();
-            if (id) this.#removedIds.push(id);
-            return this.#scheduleUpdate();
+        if (event.isDecryptionFailure()) this.#wasLocked.add(event);
+        else if (this.#wasLocked.delete(event)) {
+            this.#unlocked.add(roomId);
+            this.#readUnlockedSoon();
         }
-        const doc = toSearchDoc(event);
-        if (!doc) return;
+    };
+
+    /** The user may also have left a room while this page was closed. */
+    readonly #forgetLeftRooms = (): void => {
+        const { sdk, indexBacklog, isUpToDate } = this.parts;
+        if (!isUpToDate.getSnapshot()) return;
+
+        for (const roomId of Object.keys(this.#rooms))
+            if (sdk.getRoom(roomId)?.getMyMembership() !== "join") indexBacklog.add({ kind: "missed", roomId });
+    };
+
+    #add(roomId: string, item: MessageItem | null): void {
+        const doc = item && searchDocOf(roomId, item);
+        if (!doc || !this.parts.sdk.getRoom(roomId)?.hasEncryptionStateEvent()) return;
+
         this.#docs.push(doc);
-        this.#scheduleUpdate();
+        this.#flushSoon();
     }
 
     async #flush(): Promise<void> {
-        if (this.#docs.length + this.#removedIds.length === 0) return;
-        const docs = this.#docs;
-        const gone = this.#removedIds;
-        this.#docs = [];
-        this.#removedIds = [];
+        await this.#opened;
+        const [docs, changes] = [this.#docs.splice(0), this.parts.indexBacklog.take()];
+        if (docs.length + changes.length === 0) return;
+
         try {
-            const { size } = await this.index.add(docs, gone);
-            this.set({ ...this.getSnapshot(), size });
+            this.#take(await this.index.apply(changes, docs));
         } catch (error) {
-            logFailure("indexer", error);
-            // The messages are indexed again with the room.
+            for (const change of changes) this.parts.indexBacklog.add(change);
+            throw error;
         }
+        for (const change of changes) await this.#noteInProgress(change);
     }
+
+    async #noteInProgress(change: IndexChange): Promise<void> {
+        const progress = this.#rooms[change.roomId];
+        if (change.kind === "missed") delete this.#rooms[change.roomId];
+        if (change.kind !== "expired" || !progress || progress.oldest >= change.before) return;
+
+        // Once a day is enough to notice a longer lifetime, and saves a write each minute.
+        if (change.before - (progress.expiredBefore ?? -Infinity) > DAY_MS)
+            await this.#saveProgress(change.roomId, { ...progress, expiredBefore: change.before });
+    }
+
+    #take({ state = this.#state, outdated = [] }: IndexResponse): void {
+        [this.#state, this.#outdated] = [state, outdated];
+        this.#publish({ version: this.getSnapshot().version + 1 });
+        void this.#reloadOutdated();
+    }
+
+    /** After a failure, they are tried again with the next change. */
+    async #reloadOutdated(): Promise<void> {
+        if (this.#isReloading) return;
+
+        this.#isReloading = true;
+        for (const { room, id } of this.#outdated) {
+            if (this.#stopped || !this.parts.histories.of(room)) continue;
+
+            try {
+                const item = await this.parts.messageSource.load(room, id);
+                const doc = item && searchDocOf(room, item);
+                if (doc) this.#docs.push({ ...doc, isCurrent: true });
+                else this.parts.indexBacklog.add({ kind: "deleted", roomId: room, eventId: id });
+            } catch (error) {
+                logFailure("indexer", error);
+                this.#failed.add(room);
+                this.#publish();
+                break;
+            }
+        }
+        this.#isReloading = false;
+        if (this.#docs.length > 0) this.#flushSoon();
+    }
+
+    /** Called after each page, so it must not iterate over the rooms of the SDK. */
+    #publish(changes: Partial<IndexStatus> = {}): void {
+        const { size, locked, prunedBefore } = this.#state;
+        const unfinished = Object.entries(this.#rooms).flatMap(([roomId, { complete, oldest }]) => {
+            const room = complete ? null : this.parts.sdk.getRoom(roomId);
+
+            return room && oldest > expiredBefore(room) ? [oldest] : [];
+        });
+        const since = Math.max(prunedBefore, ...unfinished);
+        const hasOlder = since > prunedBefore;
+
+        this.set({ ...this.getSnapshot(), size, locked, since, hasOlder, failed: [...this.#failed], ...changes });
+    }
+}
+
+interface PageSpan {
+    next: string | null;
+    /** Infinity if the page is empty. */
+    oldest: number;
+    newest: number;
+}
+
+/** Higher when this device can get more keys. */
+function keyAccessOf({ state, canDecryptBackup }: KeyAccess): number {
+    return Number(state !== "unverified" && state !== "unknown") + Number(canDecryptBackup);
 }

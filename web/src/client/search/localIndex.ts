@@ -1,8 +1,7 @@
 /** Promise-based access to the search index in its worker. */
-import type { IndexResponse, IndexState, RoomProgress, IndexRequest } from "../../model/indexProtocol.ts";
-import type { SearchDoc, SearchResult, SearchQuery } from "../../model/search.ts";
+import type { IndexResponse, RoomProgress, IndexRequest } from "../../model/indexProtocol.ts";
+import type { IndexChange, SearchDoc, SearchResult, SearchQuery } from "../../model/search.ts";
 
-export const INDEX_DATABASE = "alphorn-index";
 type WithoutId<T> = T extends unknown ? Omit<T, "id"> : never;
 
 export class LocalIndex {
@@ -12,6 +11,7 @@ export class LocalIndex {
         { resolve: (response: IndexResponse) => void; reject: (error: Error) => void }
     >();
     #nextId = 1;
+    #hasFailed = false;
 
     constructor() {
         this.#worker = new Worker(new URL("./index.worker.ts", import.meta.url), { type: "module" });
@@ -22,25 +22,22 @@ export class LocalIndex {
             else one?.resolve(data);
         };
         this.#worker.onerror = () => {
+            this.#hasFailed = true;
             for (const { reject } of this.#pending.values()) reject(new Error("the index failed"));
             this.#pending.clear();
         };
     }
 
-    async open(key: CryptoKey): Promise<IndexState> {
-        return (await this.#request({ type: "open", key })).state!;
+    open(key: CryptoKey): Promise<IndexResponse> {
+        return this.#request({ type: "open", key });
     }
 
-    async add(docs: readonly SearchDoc[], gone: readonly string[]): Promise<IndexState> {
-        return (await this.#request({ type: "add", docs, gone })).state!;
+    apply(changes: readonly IndexChange[], docs: readonly SearchDoc[]): Promise<IndexResponse> {
+        return this.#request({ type: "apply", changes, docs });
     }
 
-    async progress(room: string, progress: RoomProgress): Promise<IndexState> {
-        return (await this.#request({ type: "progress", room, progress })).state!;
-    }
-
-    async forgetRoom(room: string): Promise<void> {
-        await this.#request({ type: "forget-room", room });
+    async progress(room: string, progress: RoomProgress): Promise<void> {
+        await this.#request({ type: "progress", room, progress });
     }
 
     async find(query: SearchQuery): Promise<SearchResult> {
@@ -52,6 +49,8 @@ export class LocalIndex {
     }
 
     #request(what: WithoutId<IndexRequest>): Promise<IndexResponse> {
+        if (this.#hasFailed) return Promise.reject(new Error("the index failed"));
+
         const id = this.#nextId++;
         return new Promise((resolve, reject) => {
             this.#pending.set(id, { resolve, reject });

@@ -1,16 +1,19 @@
 /** Message search: unencrypted rooms on the server, encrypted ones on this device. */
-import type { MatrixClient } from "matrix-js-sdk";
+import type { IEvent, MatrixClient } from "matrix-js-sdk";
 import { cleanName, localpart } from "../../model/names.ts";
-import type { HitKind, SearchDoc } from "../../model/search.ts";
+import { matchesWords, type HitKind, type SearchDoc } from "../../model/search.ts";
 import type { Person } from "../../model/timeline.ts";
 import type { AlphornClient } from "../client.ts";
 import { isAlertRoom } from "../events/alertRoom.ts";
 import { request } from "../request.ts";
-import { messageContent, personOf } from "../events/eventToItem.ts";
+import { personOf } from "../events/eventToItem.ts";
+import { expiredBefore } from "../events/messageLifetime.ts";
+import type { MessageSource } from "../history/messageSource.ts";
 import { openVault } from "../session/session.ts";
 import { Indexer } from "./indexer.ts";
 import { LocalIndex } from "./localIndex.ts";
-import { logFailure } from "../../model/failureLog.ts";
+import { searchDocOf } from "./searchDoc.ts";
+import { logged, logFailure } from "../../model/failureLog.ts";
 
 export interface SearchHit {
     id: string;
@@ -19,6 +22,7 @@ export interface SearchHit {
     at: number;
     text: string;
     kind: HitKind;
+    isState?: boolean;
 }
 
 export interface SearchResults {
@@ -38,67 +42,80 @@ export interface MessageQuery {
 const LOCAL_MAX = 300;
 const SERVER_MAX = 100;
 const FILTER_ROOMS_MAX = 500;
-const KINDS: Record<string, HitKind> = {
-    "m.image": "picture",
-    "m.video": "picture",
-    "m.audio": "voice",
-    "m.file": "file",
-};
 
-interface RawHit {
-    result?: {
-        event_id?: string;
-        room_id?: string;
-        sender?: string;
-        origin_server_ts?: number;
-        content?: Record<string, unknown>;
-    };
+interface Found {
+    docs: SearchDoc[];
+    total: number;
 }
+
+const NOTHING: Found = { docs: [], total: 0 };
 
 export class MessageSearch {
     readonly index = new LocalIndex();
     readonly indexer: Indexer;
+    private readonly client: MatrixClient;
+    readonly #source: MessageSource;
 
-    constructor(private readonly client: MatrixClient) {
+    constructor(client: AlphornClient) {
+        [this.client, this.#source] = [client.sdk, client.messageSource];
         this.indexer = new Indexer(client, this.index);
+
+        const key = openVault().then((vault) => vault.sealingKey);
+        this.indexer.open(key).catch((error: unknown) => logFailure("the index does not start", error));
+        client.stopped.addEventListener("abort", () => {
+            this.indexer.stop();
+            this.index.close();
+        });
     }
 
-    async start(): Promise<void> {
-        await this.indexer.start((await openVault()).sealingKey);
-    }
+    /** A hit as its message is now. Null if that is gone, or does not have the words any more. */
+    present<Hit extends Pick<SearchDoc, "id" | "room" | "at" | "text" | "isState">>(
+        hit: Hit,
+        words: string,
+    ): Hit | null {
+        const room = this.client.getRoom(hit.room);
+        if (hit.isState) return hit;
 
-    close(): void {
-        this.indexer.stop();
-        this.index.close();
+        const item = this.#source.peek(hit.room, hit.id);
+        if (!room || item === null) return null;
+        if (item === undefined || (item.content.type === "locked" && !item.content.isEdit))
+            return hit.at >= expiredBefore(room) ? hit : null;
+
+        const text = searchDocOf(hit.room, item)?.text ?? "";
+
+        return text === hit.text ? hit : matchesWords(text, words) ? { ...hit, text } : null;
     }
 
     async find(wanted: MessageQuery): Promise<SearchResults> {
         const started = performance.now();
         const [local, open] = await Promise.all([this.#searchLocal(wanted), this.#searchServer(wanted)]);
-        const hits = [...local.hits, ...(open?.hits ?? [])].sort((a, b) => b.at - a.at);
+        const docs = [...local.docs, ...(open?.docs ?? [])].sort((a, b) => b.at - a.at);
+        const hits = docs
+            .filter((doc) => !this.client.isUserIgnored(doc.sender))
+            .flatMap((doc) => this.present(doc, wanted.words) ?? [])
+            .map((doc) => ({ ...doc, sender: this.#person(doc.room, doc.sender) }));
         return {
             hits,
-            total: local.total + (open?.total ?? 0),
+            total: local.total + (open?.total ?? 0) - (docs.length - hits.length),
             partial: open === null,
             tookMs: Math.round(performance.now() - started),
         };
     }
 
-    async #searchLocal({ words, room, since }: MessageQuery): Promise<{ hits: SearchHit[]; total: number }> {
-        if (room && !this.client.getRoom(room)?.hasEncryptionStateEvent()) return { hits: [], total: 0 };
-        const { hits, total } = await this.index
+    /** The indexer reports it if the index has failed. */
+    async #searchLocal({ words, room, since }: MessageQuery): Promise<Found> {
+        if (room && !this.client.getRoom(room)?.hasEncryptionStateEvent()) return NOTHING;
+
+        await this.indexer.flush();
+        const found = await this.index
             .find({ words, room, since, limit: LOCAL_MAX })
-            .catch(() => ({ hits: [] as SearchDoc[], total: 0 }));
-        // Messages of ignored users are omitted.
-        const visible = hits.filter((one) => !this.client.isUserIgnored(one.sender));
-        return {
-            hits: visible.map((one) => ({ ...one, sender: this.#person(one.room, one.sender) })),
-            total: total - (hits.length - visible.length),
-        };
+            .catch(logged("messageSearch", null));
+
+        return found ? { docs: found.hits, total: found.total } : NOTHING;
     }
 
     /** Returns null if the server did not answer. */
-    async #searchServer({ words, room, since }: MessageQuery): Promise<{ hits: SearchHit[]; total: number } | null> {
+    async #searchServer({ words, room, since }: MessageQuery): Promise<Found | null> {
         const rooms = this.client
             .getRooms()
             .filter(
@@ -109,14 +126,14 @@ export class MessageSearch {
                     !isAlertRoom(one) &&
                     (!room || one.roomId === room),
             );
-        if (rooms.length === 0) return { hits: [], total: 0 };
+        if (rooms.length === 0) return NOTHING;
         const filter = {
             limit: SERVER_MAX,
             ...(rooms.length <= FILTER_ROOMS_MAX ? { rooms: rooms.map((one) => one.roomId) } : {}),
         };
         try {
             const { search_categories } = await request<{
-                search_categories: { room_events?: { count?: number; results?: RawHit[] } };
+                search_categories: { room_events?: { count?: number; results?: { result?: Partial<IEvent> }[] } };
             }>(this.client, "POST", "/search", {
                 search_categories: {
                     room_events: {
@@ -128,35 +145,36 @@ export class MessageSearch {
                 },
             });
             const found = search_categories.room_events;
-            const hits = (found?.results ?? []).flatMap((one) => this.#toHit(one) ?? []);
-            const wanted = hits.filter((one) => one.at >= since && !this.client.isUserIgnored(one.sender.id));
-            return { hits: wanted, total: since > 0 ? wanted.length : Math.max(wanted.length, found?.count ?? 0) };
+            const results = found?.results ?? [];
+            const all = await Promise.all(results.map(({ result }) => this.#docOf(result ?? {})));
+            const docs = all.filter((doc): doc is SearchDoc => doc !== null && doc.at >= since);
+            const beyond = since > 0 ? 0 : Math.max(0, (found?.count ?? 0) - results.length);
+            return { docs, total: docs.length + beyond };
         } catch (error) {
             logFailure("messageSearch", error);
             return null;
         }
     }
 
-    #toHit({ result }: RawHit): SearchHit | null {
-        const { event_id: id, room_id: room, sender, origin_server_ts: at, content } = result ?? {};
+    /** The server also finds the names and topics of rooms. */
+    async #docOf(raw: Partial<IEvent>): Promise<SearchDoc | null> {
+        const { event_id: id, room_id: room, sender, origin_server_ts: at, content } = raw;
         if (!id || !room || !sender || typeof at !== "number" || !content) return null;
-        const message = messageContent(content);
-        const text =
-            message.type === "text"
-                ? message.body
-                : "file" in message
-                  ? message.file.name
-                  : typeof content.body === "string"
-                    ? content.body
-                    : String(content.name ?? content.topic ?? "");
-        return {
-            id,
-            room,
-            sender: this.#person(room, sender),
-            at,
-            text,
-            kind: KINDS[String(content.msgtype)] ?? "text",
-        };
+        if (raw.state_key !== undefined)
+            return {
+                id,
+                room,
+                sender,
+                at,
+                text: String(content.name ?? content.topic ?? ""),
+                kind: "text",
+                edit: 0,
+                isState: true,
+            };
+
+        const item = await this.#source.adopt(room, raw);
+
+        return item && searchDocOf(room, item);
     }
 
     #person(roomId: string, userId: string): Person {
@@ -167,13 +185,11 @@ export class MessageSearch {
 
 const instances = new WeakMap<AlphornClient, MessageSearch>();
 
-/** One search for each client. Indexing starts with the first call. */
+/** One search for each client. Its index follows changes from the first call on. */
 export function messageSearchOf(client: AlphornClient): MessageSearch {
-    let search = instances.get(client);
-    if (!search) {
-        search = new MessageSearch(client.sdk);
-        instances.set(client, search);
-        search.start().catch((error: unknown) => logFailure("the index does not start", error));
-    }
+    const search = instances.get(client) ?? new MessageSearch(client);
+
+    instances.set(client, search);
+
     return search;
 }

@@ -15,6 +15,20 @@ export class ReadingPlace {
     top: string | undefined;
     /** Unread messages that the mark must not pass unseen. */
     #skipped = new Set<HeldEvent>();
+    /** What a jump has skipped is only known once the unread messages are. */
+    #hasJumped = false;
+    /** The last message that the user has read. A correction can keep the mark from following. */
+    #reached: HeldEvent | undefined;
+
+    /** The user has gone to a certain message, and will want to continue where they were. */
+    noteJump(): void {
+        this.#hasJumped = true;
+    }
+
+    /** The unread messages that the user has not read past. */
+    ahead(unread: readonly HeldEvent[]): HeldEvent[] {
+        return unread.slice(unread.indexOf(this.#reached!) + 1);
+    }
 
     skip(messages: readonly HeldEvent[]): void {
         for (const held of messages) this.#skipped.add(held);
@@ -22,6 +36,7 @@ export class ReadingPlace {
 
     forgetSkipped(): void {
         this.#skipped.clear();
+        this.#hasJumped = false;
     }
 
     /** The first skipped message that is still unread. `unread` is in the timeline's order. */
@@ -29,21 +44,28 @@ export class ReadingPlace {
         return unread.find((held) => this.#skipped.has(held));
     }
 
-    /** Returns those of the events on the screen up to which the mark may move. */
-    onSeen(eventIds: readonly string[], unread: readonly HeldEvent[]): string[] {
+    /** Returns the events up to which the mark may move. `isKnown`: the search for the first unread message has ended. */
+    onSeen(eventIds: readonly string[], unread: readonly HeldEvent[], isKnown: boolean): string[] {
         this.top = eventIds[0];
         this.isLineFixed = true;
+
+        if (this.#hasJumped && isKnown) {
+            const ahead = this.ahead(unread);
+            this.skip(ahead.filter((held, index) => index === 0 || (held.mention === held.id && !held.isSeen)));
+            this.#hasJumped = false;
+        }
 
         for (const held of unread.filter(({ id }) => eventIds.includes(id))) {
             this.#skipped.delete(held);
             held.isSeen = true;
         }
+        if (this.#hasJumped) return [];
 
         const stop = this.firstSkipped(unread);
-        if (!stop) return [...eventIds];
+        const before = stop ? unread.slice(0, unread.indexOf(stop)) : unread;
+        const read = before.filter((held) => held === this.#reached || eventIds.includes(held.id));
+        this.#reached = read.at(-1);
 
-        const before = new Set(unread.slice(0, unread.indexOf(stop)).map(({ id }) => id));
-
-        return eventIds.filter((id) => before.has(id));
+        return [...(stop ? [] : eventIds), ...read.map(({ id }) => id)];
     }
 }

@@ -82,6 +82,10 @@ export class ScrollPosition {
         const first = this.unread.of(history).unread.find((held) => held.scope === scope && held.kind !== "other");
         if (knowledge === "beyond" || (first && isFinal)) return void this.#move(window, first, knowledge === "beyond");
 
+        // With no other news, a timeline opens at a correction.
+        const corrected = this.unread.of(history).corrections.find((held) => held.scope === scope)?.corrects;
+        if (corrected && !first && isFinal) return void this.#move(window, { id: corrected }, false, "message");
+
         // Without a request, so that a room without news opens at once.
         const isShown = first !== undefined && window.stretch.events.includes(first);
         if (isShown) this.set("unread", first.id);
@@ -90,7 +94,12 @@ export class ScrollPosition {
         this.isOpening = false;
     }
 
-    async #move(window: TimelineWindow, oldestKnown: { id: string } | undefined, isBeyond: boolean): Promise<void> {
+    async #move(
+        window: TimelineWindow,
+        oldestKnown: { id: string } | undefined,
+        isBeyond: boolean,
+        kind: ScrollTarget["kind"] = "unread",
+    ): Promise<void> {
         const turn = this.#turn;
         const isCurrent = (): boolean => turn === this.#turn;
         this.#isBusy = true;
@@ -100,7 +109,7 @@ export class ScrollPosition {
             const isFound = first !== undefined && (await window.showAround(first.id, isCurrent));
             if (!isCurrent()) return;
 
-            this.set(isFound ? "unread" : "end", isFound ? first.id : null);
+            this.set(isFound ? kind : "end", isFound ? first.id : null);
             this.isSeeking = false;
         } catch (error) {
             logFailure("scrollPosition", error);

@@ -11,7 +11,7 @@ import type { Towards } from "../history/pages.ts";
 import type { Reading } from "../history/reading.ts";
 import { isLargeRoom } from "../sdk/largeRooms.ts";
 import { personOf } from "../events/eventToItem.ts";
-import { roomLifetime, serverLifetimes } from "../events/messageLifetime.ts";
+import { roomLifetime } from "../events/messageLifetime.ts";
 import { ReadingPlace } from "./readingPlace.ts";
 import { subscribeToRoom } from "./roomEvents.ts";
 import { ScrollPosition, type ScrollTarget } from "./scrollPosition.ts";
@@ -47,6 +47,8 @@ export interface TimelineView {
     unread: { count: number; isLowerBound: boolean; isSkipped: boolean };
     /** The unread mentions, oldest first. A room has those of its threads too. */
     mentions: readonly MessagePlace[];
+    /** The messages that were edited after the user had read them. A room has those of its threads too. */
+    corrections: readonly string[];
     /** The threads of a room that have unread replies. */
     threads: readonly { root: string; count: number }[];
     typing: readonly string[];
@@ -69,6 +71,7 @@ const EMPTY: TimelineView = {
     firstNew: null,
     unread: { count: 0, isLowerBound: false, isSkipped: false },
     mentions: [],
+    corrections: [],
     threads: [],
     typing: [],
     isJoined: false,
@@ -83,8 +86,6 @@ const SYNC_WAIT_MS = 500;
 /** Messages of an encrypted room are decrypted one by one: updates are limited to this interval. */
 const UPDATE_INTERVAL_MS = 40;
 const CROWD_UPDATE_INTERVAL_MS = 1_000;
-const EXPIRY_MAX_MS = 30_000;
-const EXPIRY_MIN_MS = 500;
 /** Longer than an update takes, because the list can only keep its scroll position if one end changes at a time. */
 const TRIM_DELAY_MS = 100;
 
@@ -102,7 +103,6 @@ export class Timeline extends Store<TimelineView> {
     #failed: Towards | null = null;
     #retryAt = 0;
     #filledGap: HeldEvent | undefined;
-    #expiryTimer: ReturnType<typeof setTimeout> | undefined;
     #place = new ReadingPlace();
     /** The user sees new messages as they arrive. */
     #watched = false;
@@ -127,7 +127,7 @@ export class Timeline extends Store<TimelineView> {
             parts.histories.onChange((changed, change) => {
                 if (changed === roomId) change === "crowd" ? this.#scheduleCrowdUpdate() : this.#scheduleUpdate();
             }),
-            ...[parts.outbox, parts.pendingDeletions, parts.reports, serverLifetimes].map((store) =>
+            ...[parts.outbox, parts.pendingDeletions, parts.reports].map((store) =>
                 store.subscribe(this.#scheduleUpdate),
             ),
         ];
@@ -139,7 +139,6 @@ export class Timeline extends Store<TimelineView> {
     }
 
     close(): void {
-        clearTimeout(this.#expiryTimer);
         for (const stop of this.#subscriptions.splice(0)) stop();
         this.#position.begin();
         this.#source?.window.close();
@@ -204,7 +203,7 @@ export class Timeline extends Store<TimelineView> {
 
             hasJumped = await window.showAround(place.eventId, isCurrent);
             if (hasJumped) this.#position.set("message", place.eventId);
-            if (hasJumped) this.#place.skip(this.#unread().filter((held) => held.mention === held.id && !held.isSeen));
+            if (hasJumped) this.#place.noteJump();
 
             return hasJumped || !isCurrent() ? { ...place, root: this.threadId } : null;
         } finally {
@@ -216,7 +215,7 @@ export class Timeline extends Store<TimelineView> {
 
     /** Shows the end, where the user's new message will appear. What that skips stays unread. */
     showOwnMessage(): void {
-        this.#place.skip(this.#unread().slice(0, 1));
+        this.#place.skip(this.#place.ahead(this.#unread()).slice(0, 1));
         this.#goToEnd();
     }
 
@@ -229,7 +228,7 @@ export class Timeline extends Store<TimelineView> {
     jumpToFirstUnread(): void {
         this.#place.isLineFixed = false;
         this.#watched = false;
-        this.#position.seekFirstUnread();
+        this.#position.seekFirstUnread(this.#place.firstSkipped(this.#unread())?.id);
         this.#update();
     }
 
@@ -249,16 +248,26 @@ export class Timeline extends Store<TimelineView> {
             item.kind === "message" &&
             item.content.type === "locked" &&
             item.content.reason !== "decrypting" &&
+            !item.content.isEdit &&
             history.held.find(item.eventId ?? "")?.event.isDecryptionFailure() === false;
         if (this.getSnapshot().items.some(isOutdated)) return false;
 
+        const corrected = reading.markEditsSeen(history, scope, eventIds);
         const before = unread.of(history).unread.filter((held) => held.isSeen).length;
         const readable = this.#unread().filter(({ event }) => !event.isDecryptionFailure());
-        const seen = new Set(this.#place.onSeen(eventIds, readable));
+        const isKnown = ["known", "beyond"].includes(unread.knowledgeOf(history, scope));
+        const seen = new Set(this.#place.onSeen(eventIds, readable, isKnown));
 
         // A mention is done with when it was seen, even if the mark cannot move that far yet.
         if (unread.of(history).unread.filter((held) => held.isSeen).length > before) history.onChange("events");
         reading.markSeen(history, scope, stretch, seen);
+        // The edit, and what was read after it, can be far from the corrected message.
+        if (corrected) reading.markSeen(history, scope, history.news.live, new Set([...corrected, ...seen]));
+        if (this.getSnapshot().unread.isSkipped !== !!this.#place.firstSkipped(this.#unread())) this.#scheduleUpdate();
+
+        const edits = unread.of(history).corrections.filter((held) => held.scope === scope);
+        if (!isKnown && seen.size === 0) return false;
+        if (edits.length > 0) return !edits.some(({ corrects }) => eventIds.includes(corrects ?? ""));
 
         return !this.#unread().some(({ id }) => seen.has(id));
     }
@@ -384,7 +393,6 @@ export class Timeline extends Store<TimelineView> {
         const items = this.#source.items.of(events, stretch.events, stretch.after === null);
         const { target, isOpening, isSeeking } = this.#position;
         const rowOf = (id: string | null): string | null => id && firstRowFrom(events, items, id);
-        this.#updateAfter(this.#source.items.expiresInMs);
 
         this.set({
             ...roomFacts(room),
@@ -424,8 +432,11 @@ export class Timeline extends Store<TimelineView> {
         if (this.#watched && window.stretch.after === null && !first) setTimeout(() => window.trim("older"), 0);
     }
 
-    #unreadIn({ history, scope }: TimelineWindow): Pick<TimelineView, "unread" | "mentions" | "threads"> {
-        const { counts, open, mentions } = this.parts.unread.of(history);
+    #unreadIn({
+        history,
+        scope,
+    }: TimelineWindow): Pick<TimelineView, "unread" | "mentions" | "corrections" | "threads"> {
+        const { counts, open, mentions, corrected } = this.parts.unread.of(history);
         const threads = scope === MAIN ? [...counts].filter(([root, count]) => root !== MAIN && count > 0) : [];
 
         return {
@@ -437,16 +448,9 @@ export class Timeline extends Store<TimelineView> {
             mentions: mentions
                 .filter(({ root }) => scope === MAIN || root === scope)
                 .map(({ id, root }) => ({ eventId: id, root })),
+            corrections: corrected.filter((id) => scope === MAIN || history.held.find(id)?.root === scope),
             threads: threads.map(([root, count]) => ({ root, count })),
         };
-    }
-
-    /** Removes expired messages while they are on the screen. */
-    #updateAfter(ms: number): void {
-        clearTimeout(this.#expiryTimer);
-        if (ms === Infinity) return;
-
-        this.#expiryTimer = setTimeout(() => this.#update(), Math.min(Math.max(ms + 1, EXPIRY_MIN_MS), EXPIRY_MAX_MS));
     }
 }
 

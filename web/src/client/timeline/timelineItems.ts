@@ -10,11 +10,9 @@ import type { HeldEvent } from "../history/heldEvent.ts";
 import type { RoomHistory } from "../history/roomHistory.ts";
 import type { Unread } from "../history/unread.ts";
 import type { PendingEvent, SessionOutbox } from "../messages/outbox.ts";
-import { serverNow } from "../serverTime.ts";
-import { contentOfType, eventToItem, messageContent, personOf } from "../events/eventToItem.ts";
+import { contentOfType, eventToItem, messageContent, personOf, withPendingChanges } from "../events/eventToItem.ts";
 import { isMinor } from "../events/latestEvents.ts";
-import { roomLifetime } from "../events/messageLifetime.ts";
-import { pendingChangesIn, relationOf, type PendingChanges } from "./pendingChanges.ts";
+import { pendingChangesIn, relationOf, type PendingChanges } from "../events/pendingChanges.ts";
 import { readerships, type MissingKeyReports, type Readership } from "./readReceipts.ts";
 import { threadSummary } from "./threadSummary.ts";
 
@@ -28,8 +26,6 @@ export interface ItemParts {
 }
 
 export class TimelineItems {
-    /** The time until the next of the items expires. */
-    expiresInMs = Infinity;
     readonly #items = new WeakMap<HeldEvent, { version: string; item: TimelineItem | null }>();
     /** Items as they were last published, by key. */
     readonly #lastItems = new Map<string, MessageItem>();
@@ -56,16 +52,11 @@ export class TimelineItems {
         const isOwnMessage = ({ isOwn, event }: HeldEvent): boolean => isOwn && !event.isState() && !isMinor(event);
         const readers = readerships(history, threadId ?? MAIN, stretch, this.parts.reports, isOwnMessage);
         const unread = this.parts.unread.of(history);
-        const from = serverNow() - (roomLifetime(room) ?? Infinity);
         const durations = callDurations(events.map(({ event }) => event));
 
         const items: TimelineItem[] = [];
-        this.expiresInMs = Infinity;
         if (this.#lastItems.size > STABLE_ITEMS_MAX) this.#lastItems.clear();
         for (const held of events) {
-            if (held.at < from && !held.event.isState()) continue;
-            if (!held.event.isState()) this.expiresInMs = Math.min(this.expiresInMs, held.at - from);
-
             let item = this.#item(held);
             if (!item) continue;
 
@@ -125,20 +116,13 @@ export class TimelineItems {
             pending.reactions.get(id) ?? [],
             this.history.room.client.getIgnoredUsers(),
         );
-        const edit = pending.edits.get(id);
         const [readCount, unable] = [readership?.readers.length ?? 0, readership?.unable ?? []];
-        if (reactions.length + readCount + unable.length === 0 && !edit && thread === item.thread) return item;
+        const isPlain = reactions.length + readCount + unable.length === 0 && !pending.edits.has(id);
+        if (isPlain && thread === item.thread) return item;
         let changed: MessageItem = { ...item, reactions, thread };
         if (readCount > 0) changed = { ...changed, state: "read", readCount };
         if (unable.length > 0) changed.unreadableFor = unable;
-        if (edit)
-            changed = {
-                ...changed,
-                content: messageContent((edit.content["m.new_content"] ?? {}) as Record<string, unknown>),
-                edited: true,
-                state: edit.state,
-            };
-        return this.#stable(changed);
+        return this.#stable(withPendingChanges(changed, pending));
     }
 
     #stable(item: MessageItem): MessageItem {

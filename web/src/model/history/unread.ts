@@ -5,6 +5,9 @@
  * everything up to it: in the main timeline, in one thread, or everywhere. Nothing else makes a message read, not even
  * the person's own later message, which may have been scheduled or sent from the outbox.
  *
+ * An edit of a message that the person has read is a correction. It is unread like a message, at its own place in the sequence,
+ * and is read when its message has been on the screen again. So no mark may pass it before that.
+ *
  * Marks have no order of their own, so one only takes effect when its event is among those that the client has. Until
  * the live stretch reaches back to the marks, a tally is a lower bound, and says so.
  */
@@ -23,6 +26,10 @@ export interface Entry {
     readonly kind: "message" | "undecrypted" | "own" | "other";
     /** The message in which it mentions the person: the event itself, or the one that it edits. */
     readonly mention: string | null;
+    /** The message of somebody else that it edits, unless that has been on the screen since. */
+    readonly corrects: string | null;
+    /** It has been on the screen, although no mark may cover it. */
+    readonly isSeen: boolean;
     /** The person was not yet invited, or only from here on. */
     readonly precedesMembership: boolean;
     /** The server accepts a mark on it, and the client finds that mark again. */
@@ -49,15 +56,15 @@ export interface Situation<E extends Entry> {
     server: ServerCounts;
     /** The server then counts no ordinary messages. */
     isMuted: boolean;
-    /** Earlier messages have expired. */
-    expiredBefore: number;
     /** The client looks no further back. */
     isBudgetSpent: boolean;
 }
 
 export interface Tally<E> {
-    /** Unread messages, and edits that add a mention, oldest first. */
+    /** Unread messages, corrections, and edits that add a mention, oldest first. */
     unread: readonly E[];
+    /** The corrections among them. */
+    corrections: readonly E[];
     /** Unread messages by scope. */
     counts: ReadonlyMap<string, number>;
     /** The scopes that may have more unread messages than were found. */
@@ -72,6 +79,13 @@ export interface Tally<E> {
 
 const isMessage = ({ kind }: Entry): boolean => kind === "message" || kind === "undecrypted";
 const isNews = (entry: Entry): boolean => isMessage(entry) || entry.mention !== null;
+
+/** The corrections among entries that no mark covers. A message that is still unread will be seen in its latest form anyway. */
+function correctionsIn<E extends Entry>(uncovered: readonly E[]): Set<E> {
+    const unseen = new Set(uncovered.flatMap(({ id, isSeen }) => (isSeen ? [] : id)));
+
+    return new Set(uncovered.filter(({ corrects }) => corrects !== null && !unseen.has(corrects)));
+}
 
 /** How far each scope is read, as indexes of these entries. */
 export class ReadPositions {
@@ -98,15 +112,15 @@ export class ReadPositions {
 }
 
 export function tally<E extends Entry>(situation: Situation<E>): Tally<E> {
-    const { stretches, marks, server, expiredBefore } = situation;
+    const { stretches, marks, server } = situation;
     const live = stretches.at(-1)!;
     const entries = stretches.flatMap(({ events }) => events);
     const liveFrom = entries.length - live.events.length;
     const read = new ReadPositions(entries, marks);
 
-    const uncovered = entries.filter(
-        (entry, index) => index > read.of(entry.scope) && entry.at >= expiredBefore && isNews(entry),
-    );
+    const afterMarks = entries.filter((entry, index) => index > read.of(entry.scope));
+    const corrections = correctionsIn(afterMarks);
+    const uncovered = afterMarks.filter((entry) => isNews(entry) || corrections.has(entry));
     const inLive = new Set(live.events);
     const found = countByScope(uncovered.filter((entry) => inLive.has(entry)));
 
@@ -133,7 +147,15 @@ export function tally<E extends Entry>(situation: Situation<E>): Tally<E> {
     const depth = entries.length - Math.max(read.of(EVERYWHERE), liveFrom);
     const floor = isSettled ? floorOf(entries, read, unread[0]) : null;
 
-    return { unread, counts, open, needsOlder, depth, floor };
+    return {
+        unread,
+        corrections: unread.filter((entry) => corrections.has(entry)),
+        counts,
+        open,
+        needsOlder,
+        depth,
+        floor,
+    };
 }
 
 function countByScope(entries: readonly Entry[]): Map<string, number> {
@@ -165,7 +187,7 @@ export function firstUnreadIn<E extends Entry>(
 /**
  * The entries of a scope that count as read because the messages `seen` were on the screen: from the one after index
  * `read` to the last of those. Reactions and edits that follow it have no row of their own, and are included,
- * unless an edit adds a mention.
+ * unless an edit adds a mention. They end before a correction.
  */
 export function entriesSeen<E extends Entry>(
     entries: readonly E[],
@@ -183,7 +205,8 @@ export function entriesSeen<E extends Entry>(
     const covered = entries.slice(read + 1, next === -1 ? undefined : next).filter(inScope);
 
     // A message has no row while it is being decrypted, so it cannot have been seen.
-    const hidden = covered.findIndex((entry) => entry.kind === "undecrypted");
+    const corrections = correctionsIn(covered);
+    const hidden = covered.findIndex((entry) => entry.kind === "undecrypted" || corrections.has(entry));
 
     return hidden === -1 ? covered : covered.slice(0, hidden);
 }

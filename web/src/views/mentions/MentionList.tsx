@@ -28,7 +28,7 @@ const REASONS = {
 export default function MentionList({ now }: { now: number }) {
     const t = useTranslation();
     const client = useClient();
-    const mentions = mentionsOf(client.histories, client.unread);
+    const mentions = mentionsOf(client);
     const { entries, isSearching, unchecked, hasFailed, hasOlder } = useStore(mentions);
     const isSynced = useStore(client.synced);
 

@@ -3,18 +3,18 @@ import { useEffect, useRef } from "react";
 import { watchForRestores } from "../../client/messages/restoreCheck.ts";
 import { serverNow } from "../../client/serverTime.ts";
 import { isQuiet, decideNotification, type IncomingMessage } from "../../model/notifications.ts";
-import { unreadConversations } from "../../model/roomSummary.ts";
+import { hasNews, unreadConversations } from "../../model/roomSummary.ts";
 import type { Route } from "../../model/route.ts";
 import { toasts } from "../../design/Toasts.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { t } from "../../i18n/i18n.ts";
 import { logged } from "../../model/failureLog.ts";
-import { cleanName } from "../../model/names.ts";
 import { useClient } from "../ClientContext.ts";
-import { PREVIEW_LABELS } from "../rooms/previewLabels.ts";
 import { router } from "../router.ts";
 import { alertBadge } from "../state/alertBadge.ts";
 import { setBadge } from "./badge.ts";
+import { closeBannersOf, followBanners, openMessage, showBanner } from "./banners.ts";
+import { MessageLine } from "./MessageLine.tsx";
 import { permission } from "./permission.ts";
 import { playSound } from "./sounds.ts";
 import { canSound } from "./speaker.ts";
@@ -23,10 +23,9 @@ import { usePush } from "./usePush.ts";
 
 const NOTICES_WITH_CARD = ["alert", "update", "help", "closure"];
 
-/** The latest notification of each room that this page has shown itself. */
-const ofThisPage = new Map<string, Notification>();
-
 export default function NotificationLayer() {
+    const client = useClient();
+    useEffect(() => followBanners(client), [client]);
     useIncomingMessages();
     useBadge();
     useClosingOfRead();
@@ -67,11 +66,11 @@ function useIncomingMessages(): void {
                 });
                 if (decision.tone) playSound(decision.tone);
                 if (decision.banner && permission.getSnapshot() === "granted")
-                    show(one, device.text, !decision.tone || canSound());
+                    showBanner(one, !decision.tone || canSound());
                 if (decision.inApp && one.alert) {
                     const { headline, detail, notice = "" } = one.alert;
                     const hasCard = NOTICES_WITH_CARD.includes(notice);
-                    const run = () => (hasCard ? router.go({ page: "alerts", section: "inbox" }) : open(one));
+                    const run = () => (hasCard ? router.go({ page: "alerts", section: "inbox" }) : openMessage(one));
                     // On all other pages, the alert or its news appears as a card.
                     if (!hasCard || route.page === "alerts")
                         toasts.show({
@@ -82,8 +81,8 @@ function useIncomingMessages(): void {
                 } else if (decision.inApp) {
                     toasts.show({
                         title: t("notifications.priorityFrom", { name: one.sender.name, room: one.roomName }),
-                        text: textOf(one),
-                        action: { label: t("notifications.open"), run: () => open(one) },
+                        text: <MessageLine roomId={one.roomId} eventId={one.eventId} />,
+                        action: { label: t("notifications.open"), run: () => openMessage(one) },
                     });
                 }
             }),
@@ -109,51 +108,6 @@ function isOnScreen(route: Route, { roomId, threadId }: IncomingMessage): boolea
     return route.page === "chats" && route.room === roomId && (!threadId || route.thread === threadId);
 }
 
-function open({ roomId, threadId }: IncomingMessage): void {
-    window.focus();
-    router.go({ page: "chats", room: roomId, ...(threadId ? { panel: "thread", thread: threadId } : {}) });
-}
-
-function textOf({ preview }: IncomingMessage): string {
-    if (!preview) return "";
-    return preview.kind === "text" ? cleanName(preview.text, "…") : t(PREVIEW_LABELS[preview.kind]);
-}
-
-function show(one: IncomingMessage, withText: boolean, silent: boolean): void {
-    const from = one.direct ? one.sender.name : t("notifications.from", { name: one.sender.name, room: one.roomName });
-    const title = one.priority ? t("notifications.priority", { from }) : from;
-    const body = withText ? textOf(one) : t("notifications.newMessage");
-    // A new notification replaces the previous one of the same room. It sounds if the page cannot.
-    const options = {
-        body,
-        tag: one.roomId,
-        silent,
-        renotify: !silent,
-        icon: "/icon.svg",
-        requireInteraction: one.priority,
-    };
-    const showByWorker = (): void =>
-        void navigator.serviceWorker?.ready.then((worker) =>
-            worker.showNotification(title, { ...options, data: { roomId: one.roomId, eventId: one.eventId } }),
-        );
-    // The service worker receives a push for the same message, and only recognises its own notifications.
-    if (notificationPreferences.getSnapshot().whenClosed) {
-        showByWorker();
-        return;
-    }
-    try {
-        const shown = new Notification(title, options);
-        ofThisPage.set(one.roomId, shown);
-        shown.onclick = () => {
-            shown.close();
-            open(one);
-        };
-    } catch {
-        // On phones, only the service worker may show notifications.
-        showByWorker();
-    }
-}
-
 function useBadge(): void {
     const client = useClient();
     const rooms = useStore(client.rooms);
@@ -170,18 +124,9 @@ function useClosingOfRead(): void {
     const before = useRef<readonly string[]>([]);
 
     useEffect(() => {
-        const unread = new Set(rooms.filter((room) => room.unread > 0).map((room) => room.id));
-        for (const tag of before.current.filter((id) => !unread.has(id))) {
-            ofThisPage.get(tag)?.close();
-            ofThisPage.delete(tag);
-            closeOfWorker(tag).catch(logged("notifications"));
-        }
+        const unread = new Set(rooms.filter(hasNews).map((room) => room.id));
+        const read = new Set(before.current.filter((id) => !unread.has(id)));
+        if (read.size > 0) closeBannersOf(read).catch(logged("notifications"));
         before.current = [...unread];
     }, [rooms]);
-}
-
-async function closeOfWorker(tag: string): Promise<void> {
-    const worker = await navigator.serviceWorker?.getRegistration();
-
-    for (const shown of (await worker?.getNotifications?.({ tag })) ?? []) shown.close();
 }

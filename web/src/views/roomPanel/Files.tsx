@@ -39,7 +39,7 @@ function FileRow({ roomId, one }: { roomId: string; one: RoomFile }) {
 export function FilesPreview({ roomId, onAll }: { roomId: string; onAll: () => void }) {
     const t = useTranslation();
     const client = useClient();
-    const { files, loading, hasFailed } = useStore(useMemo(() => new RoomFiles(client.sdk, roomId), [client, roomId]));
+    const { files, loading, hasFailed } = useStore(useMemo(() => new RoomFiles(client, roomId), [client, roomId]));
     return (
         <section className="stack">
             <h4 className="row">
@@ -66,7 +66,7 @@ export function FilesPreview({ roomId, onAll }: { roomId: string; onAll: () => v
 export function FilesPage({ roomId }: { roomId: string }) {
     const t = useTranslation();
     const client = useClient();
-    const store = useMemo(() => new RoomFiles(client.sdk, roomId), [client, roomId]);
+    const store = useMemo(() => new RoomFiles(client, roomId), [client, roomId]);
     const { files, loading, hasOlder, hasFailed } = useStore(store);
     const [kind, setKind] = useState<"all" | "pictures" | "documents">("all");
     const shown = files.filter(

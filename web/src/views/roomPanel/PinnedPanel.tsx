@@ -3,7 +3,6 @@ import { PinOff } from "lucide-react";
 import { useEffect, useState } from "react";
 import { serverNow } from "../../client/serverTime.ts";
 import { listTime } from "../../model/time.ts";
-import type { MessageItem } from "../../model/timeline.ts";
 import { IconButton } from "../../design/Button.tsx";
 import { EmptyState } from "../../design/Empty.tsx";
 import { Name } from "../../design/Name.tsx";
@@ -14,7 +13,7 @@ import { MxcAvatar } from "../MxcAvatar.tsx";
 import { showError } from "../showError.ts";
 import { router } from "../router.ts";
 import { MessageSummary } from "../timeline/MessageSummary.tsx";
-import { useMessage } from "../timeline/Quote.tsx";
+import { useMessage } from "../data/useMessage.ts";
 import { showMessage } from "../timeline/showMessage.ts";
 import type { Timeline } from "../../client/timeline/timeline.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
@@ -42,8 +41,8 @@ function Pinned({ eventId, timeline }: { eventId: string; timeline: Timeline }) 
     const language = useLanguage();
     const client = useClient();
     const phone = useMedia(PHONE);
-    const item: MessageItem | null | undefined = useMessage(timeline, eventId);
     const { roomId } = timeline;
+    const item = useMessage(roomId, eventId);
     const [busy, setBusy] = useState(false);
     useEffect(() => setBusy(false), [item]);
     const unpin = (): void => {
@@ -57,7 +56,7 @@ function Pinned({ eventId, timeline }: { eventId: string; timeline: Timeline }) 
         if (phone) router.go({ page: "chats", room: roomId, event: eventId });
         else void showMessage(timeline, eventId);
     };
-    const may = item ? client.messages.permissions(roomId, item).pin : false;
+    const may = client.messages.mayPin(roomId);
     return (
         <li className="pinned-row">
             {item && <MxcAvatar id={item.sender.id} name={item.sender.name} mxc={item.sender.avatar} size="s" />}

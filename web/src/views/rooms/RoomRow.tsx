@@ -1,5 +1,5 @@
 /** A room in the list: name, last message, time, and unread messages. */
-import { AtSign, BellOff, Flag, OctagonAlert, TriangleAlert, UserPlus } from "lucide-react";
+import { AtSign, BellOff, Flag, OctagonAlert, Pencil, TriangleAlert, UserPlus } from "lucide-react";
 import { memo } from "react";
 import { formatCount, isUnread, type RoomSummary } from "../../model/roomSummary.ts";
 import { listTime } from "../../model/time.ts";
@@ -82,12 +82,19 @@ function Badges({ room }: { room: RoomSummary }) {
     }
     const counted = t(room.isLowerBound ? "rooms.unreadAtLeast" : "rooms.unreadCount", { count: room.unread });
     const showsCount = room.unread > room.mentions && !room.muted;
-    if (room.mentions > 0 || showsCount) {
+    const corrections = room.muted ? 0 : (room.corrections ?? 0);
+    const corrected = t("timeline.corrections", { count: corrections });
+    if (room.mentions > 0 || showsCount || corrections > 0) {
         return (
             <span className="badges">
                 {room.mentions > 0 && (
                     <span className="badge" aria-label={t("rooms.mentionCount", { count: room.mentions })}>
                         <AtSign className="i badge-icon" aria-hidden="true" /> {room.mentions}
+                    </span>
+                )}
+                {corrections > 0 && (
+                    <span className="badge" aria-label={corrected} title={corrected}>
+                        <Pencil className="i badge-icon" aria-hidden="true" /> {corrections}
                     </span>
                 )}
                 {showsCount && (

@@ -37,7 +37,7 @@ export default function RowMenuContent({
     useCloseOnBack(true, onClose);
     if (!room) return null;
     const marks = new RoomTags(client.sdk);
-    const hasUnread = room.markedUnread || room.unread + room.mentions > 0;
+    const hasUnread = room.markedUnread || room.unread + room.mentions + (room.corrections ?? 0) > 0;
     const act = (promise: Promise<void>): void => {
         onClose();
         promise.catch(showError);

@@ -3,16 +3,15 @@ import { serverNow } from "../../client/serverTime.ts";
 import type { SavedMessage } from "../../model/saved.ts";
 import { listTime } from "../../model/time.ts";
 import { Name } from "../../design/Name.tsx";
-import { useClient } from "../ClientContext.ts";
 import { useRoom } from "../rooms/useRoom.ts";
 import { MessageSummary } from "../timeline/MessageSummary.tsx";
-import { useMessage } from "../timeline/Quote.tsx";
+import { useMessage } from "../data/useMessage.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 
 export function SavedSummary({ one }: { one: SavedMessage }) {
     const t = useTranslation();
     const language = useLanguage();
-    const item = useMessage(useClient().timeline(one.roomId), one.eventId);
+    const item = useMessage(one.roomId, one.eventId);
     const room = useRoom(one.roomId);
     if (item === undefined) return <span>{"\u00a0"}</span>;
     if (item === null) return <span className="dim">{t("timeline.notFound")}</span>;

@@ -42,7 +42,7 @@ export default function RoomSearch({ roomId }: { roomId: string }) {
                 {found.query !== "" && found.query === words && found.hits.length === 0 && !found.partial && (
                     <EmptyState title={t("search.noneTitle")}>{t("search.noneText")}</EmptyState>
                 )}
-                {room?.encrypted && <IndexCoverage />}
+                {room?.encrypted && <IndexCoverage roomId={roomId} />}
             </div>
         </PanelFrame>
     );

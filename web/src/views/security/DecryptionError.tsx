@@ -32,12 +32,14 @@ export default function DecryptionError({ item, count = 1 }: { item: MessageItem
     const t = useTranslation();
     const { text, waits, unlocks, needsCode } = useExplanation(item);
     const Icon = waits ? Hourglass : Lock;
+    const isEdit = item.content.type === "locked" && item.content.isEdit && item.content.reason !== "decrypting";
     return (
         <div className="locked">
             <Icon className="i s" aria-hidden="true" />
             <div>
                 <p>
                     {count > 1 && <span className="dim">{t("timeline.lockedCount", { count })} </span>}
+                    {isEdit && <b>{t("timeline.editLocked")} </b>}
                     {text}
                 </p>
                 {unlocks && (
@@ -55,7 +57,7 @@ export default function DecryptionError({ item, count = 1 }: { item: MessageItem
     );
 }
 
-function useExplanation({ content, sender, own, eventId, at }: MessageItem): Explanation {
+function useExplanation({ content, sender, own, ...item }: MessageItem): Explanation {
     const t = useTranslation();
     const { security, keyring, sites, messages } = useClient();
     const roomId = useRoomId();
@@ -64,6 +66,9 @@ function useExplanation({ content, sender, own, eventId, at }: MessageItem): Exp
     const { keysSince } = useStore(keyring.resets);
     useStore(keyring.missing);
     const reason = content.type === "locked" ? content.reason : "decrypting";
+    const lacksEdit = content.type === "locked" && content.isEdit;
+    const { id: eventId, at } = (lacksEdit && item.edit) || { id: item.eventId, at: item.at };
+    if (reason === "invalid") return { text: "" };
     const gap = keyring.missing.stateOf(eventId ?? "");
     if (gap?.state === "code" && state !== "unverified")
         return { text: t("security.lockedCode", { name: messages.nameOf(roomId, gap.helper) }), needsCode: true };

@@ -1,5 +1,5 @@
 /** Below a timeline: what is left to read, each one press away. */
-import { ArrowRight, ArrowUp, AtSign, MessageSquareText } from "lucide-react";
+import { ArrowRight, ArrowUp, AtSign, MessageSquareText, Pencil } from "lucide-react";
 import { useEffect, useState } from "react";
 import type { Timeline, TimelineView } from "../../client/timeline/timeline.ts";
 import { useStore } from "../../design/useStore.ts";
@@ -23,13 +23,27 @@ export function CatchUp({ timeline, view, isAtEnd }: { timeline: Timeline; view:
     const next = threadId === null ? nextUnreadRoom(rooms, room) : undefined;
 
     const { count, isLowerBound, isSkipped } = view.unread;
-    const isBehind = useHasLasted(isSkipped && isAtEnd);
+    const isBehind = useHasLasted(isSkipped);
+    const [correction] = view.corrections;
+    const hasCorrection = useHasLasted(correction !== undefined);
 
-    if (view.isOpening || (!hasMention && !thread && !next && !isBehind)) return null;
+    if (view.isOpening || (!hasMention && !thread && !next && !isBehind && !hasCorrection)) return null;
 
     return (
         <div className="catch-up">
-            {isBehind && (
+            {hasCorrection && correction && (
+                <button type="button" className="chip on" onClick={() => void showMessage(timeline, correction)}>
+                    <Pencil className="i s" aria-hidden="true" />
+                    {t("timeline.toCorrection")}
+                    {view.corrections.length > 1 && <b>{formatCount(view.corrections.length)}</b>}
+                </button>
+            )}
+            {isBehind && !isAtEnd && (
+                <button type="button" className="chip" onClick={() => timeline.jumpToFirstUnread()}>
+                    {t("timeline.continueReading")}
+                </button>
+            )}
+            {isBehind && isAtEnd && (
                 <>
                     <button type="button" className="chip on" onClick={() => timeline.jumpToFirstUnread()}>
                         <ArrowUp className="i s" aria-hidden="true" />

@@ -22,6 +22,7 @@ export function MessageSummary({ item }: { item: MessageItem }) {
     if (content.type === "text")
         return <bdi>{singleLine(content.body, content.html).slice(0, TEXT_MAX).replace(/\s+/g, " ")}</bdi>;
     if (content.type === "file") return <bdi>{content.file.name}</bdi>;
+    if (content.type === "locked" && content.isEdit) return <span>{t("timeline.editLocked")}</span>;
     const kind = KINDS[content.type];
     return <span>{kind ? t(kind) : t("timeline.unknown")}</span>;
 }
