@@ -1,6 +1,6 @@
 // What the client needs of a browser, in a worker thread of Node. Each thread is one browser with its own storage.
 import "fake-indexeddb/auto";
-import { IndexedDBStoreWorker } from "matrix-js-sdk/lib/indexeddb-worker.js";
+import { serveSyncStore } from "../../src/client/sdk/syncStoreCommands.ts";
 
 function storage() {
     const methods = {
@@ -19,10 +19,10 @@ function storage() {
 
 /** The only worker that the client starts without a page is that of the SDK's store. */
 class StoreWorker {
-    #inner = new IndexedDBStoreWorker((data) => setImmediate(() => this.onmessage?.({ data })));
+    #receive = serveSyncStore((data) => setImmediate(() => this.onmessage?.({ data })));
 
     postMessage(data) {
-        this.#inner.onMessage({ data: structuredClone(data) });
+        this.#receive(structuredClone(data));
     }
 
     terminate() {}

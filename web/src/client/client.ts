@@ -37,6 +37,8 @@ import { OwnProfileStore } from "./session/ownProfile.ts";
 import { fetchSignInOptions } from "./session/signInOptions.ts";
 import { TokenRefresher } from "./session/tokenRefresher.ts";
 import { prioritiseRoom, processSyncInChunks } from "./sdk/syncChunks.ts";
+import { SyncStore } from "./sdk/syncStore.ts";
+import type { Removal } from "./removal/removal.ts";
 import { personalStorageOf } from "./deviceStorage.ts";
 import { StoredValue } from "./storedValue.ts";
 import { Sites } from "./sites.ts";
@@ -53,7 +55,6 @@ import { ProfileLanguage } from "./people/profileLanguage.ts";
 logErrorsOnly();
 
 const CRYPTO_PREFIX = "alphorn-crypto";
-const SYNC_STORE = "alphorn-sync";
 const CLEAR_TIMEOUT_MS = 8_000;
 const SAVE_KEYS_TIMEOUT_MS = 10_000;
 const OPEN_TIMELINES_MAX = 12;
@@ -67,13 +68,6 @@ interface Unsent {
     key: string;
     text: string;
     isOnItsWay?: boolean;
-}
-
-/** The SDK's store of rooms and recent messages. Events of unencrypted rooms are not encrypted in it. */
-function createSyncStore(): sdk.IndexedDBStore {
-    const workerFactory = (): Worker =>
-        new Worker(new URL("./sdk/syncStore.worker.ts", import.meta.url), { type: "module" });
-    return new sdk.IndexedDBStore({ indexedDB: globalThis.indexedDB, dbName: SYNC_STORE, workerFactory });
 }
 
 export class AlphornClient {
@@ -92,6 +86,7 @@ export class AlphornClient {
     keyring!: Keyring;
     messages!: Messages;
     polls!: Polls;
+    removal!: Removal;
     readonly me: OwnProfileStore;
     readonly profileLanguage = new ProfileLanguage((name, value) => this.account.setProfileField(name, value));
     readonly reauthentication: Reauthentication;
@@ -148,7 +143,7 @@ export class AlphornClient {
             timelineSupport: true,
             useAuthorizationHeader: true,
             cryptoCallbacks: secretKeys.callbacks,
-            store: session.shared ? new sdk.MemoryStore() : createSyncStore(),
+            store: session.shared ? new sdk.MemoryStore() : new SyncStore(),
         } as sdk.ICreateClientOpts);
         // A sync can carry its filter, which saves a request at each start.
         this.sdk.getOrCreateFilter = async (_name, filter) => JSON.stringify(filter.getDefinition());
@@ -271,8 +266,9 @@ export class AlphornClient {
 
     async #start(): Promise<void> {
         const storageKey = Uint8Array.from(this.session.storageKey);
-        const [{ Keyring }] = await Promise.all([
+        const [{ Keyring }, { startRemoval }] = await Promise.all([
             loadWithRetry(() => import("./keyring/keyring.ts")),
+            loadWithRetry(() => import("./removal/start.ts")),
             this.sdk.store.startup(),
             this.sdk.initRustCrypto({ cryptoDatabasePrefix: CRYPTO_PREFIX, storageKey }),
         ]);
@@ -282,6 +278,7 @@ export class AlphornClient {
             () => void this.#recoverStorage(),
         );
         refillKeysInBatches(this.sdk);
+        this.removal = await startRemoval(this);
         this.keySharing.start();
         this.keyring = new Keyring(this.sdk, this.security, this.synced, this.session.shared);
         await this.keyring.start();

@@ -3,13 +3,22 @@
 import { type DBSchema, type IDBPDatabase, type IDBPTransaction, type StoreNames, wrap } from "idb";
 import { logged } from "../model/failureLog.ts";
 
+export type UpgradeTransaction<S extends DBSchema> = IDBPTransaction<S, StoreNames<S>[], "versionchange">;
+type Upgrade<S extends DBSchema> = (database: IDBPDatabase<S>, transaction: UpgradeTransaction<S>) => void;
+
+/** Each of `upgrades` leads to the next version of the database. The first one creates it. */
 export async function openDatabase<S extends DBSchema>(
     factory: IDBFactory,
     name: string,
-    create: (database: IDBPDatabase<S>) => void,
+    ...upgrades: Upgrade<S>[]
 ): Promise<IDBPDatabase<S>> {
-    const request = factory.open(name, 1);
-    request.addEventListener("upgradeneeded", () => create(wrap(request.result) as unknown as IDBPDatabase<S>));
+    const request = factory.open(name, upgrades.length);
+    request.addEventListener("upgradeneeded", ({ oldVersion }) => {
+        const transaction = wrap(request.transaction!) as unknown as UpgradeTransaction<S>;
+        // The request fails with the same error.
+        transaction.done.catch(logged("database"));
+        for (const upgrade of upgrades.slice(oldVersion)) upgrade(transaction.db, transaction);
+    });
     const database = (await wrap(request)) as unknown as IDBPDatabase<S>;
     // Another tab signs out, or opens a newer version of the database: it must not have to wait for this tab.
     database.addEventListener("versionchange", () => database.close());

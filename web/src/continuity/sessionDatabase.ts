@@ -1,8 +1,8 @@
 /** The database of a session: unsent messages, and what can be read without a server. It is deleted at sign-out. */
 
 import type { DBSchema, IDBPDatabase } from "idb";
-import { deleteDatabase, openDatabase, runTransaction } from "./database.ts";
-import { logFailure } from "../model/failureLog.ts";
+import { deleteDatabase, openDatabase, runTransaction, type UpgradeTransaction } from "./database.ts";
+import { logged, logFailure } from "../model/failureLog.ts";
 
 /** Encrypted with the key of the session. */
 export interface SealedData {
@@ -45,7 +45,13 @@ export interface EventRow {
     event: Event;
     /** The id of the event directly before it; null if that is not known. Version 1.1 did not store it. */
     previous?: string | null;
+    /** The time of an event that has something to lose by expiry. */
+    at?: number;
+    /** The id of the event that it edits or deletes, or of the edit that it carries. */
+    target?: string;
 }
+
+export type EventKey = [room: string, segment: number, place: number];
 
 export interface SegmentRow {
     room: string;
@@ -78,7 +84,13 @@ export interface SessionSchema extends DBSchema {
     /** Cached responses. */
     answers: { key: string; value: { key: string; body: string | Uint8Array; at: number } };
     journal: { key: string; value: JournalEntry };
-    events: { key: [string, number, number]; value: EventRow; indexes: { id: [string, string] } };
+    events: {
+        key: EventKey;
+        value: EventRow;
+        indexes: { id: [string, string]; at: [string, number]; target: [string, string] };
+    };
+    /** While rows of version 1.2 remain to be cleaned: the last one that has been. */
+    progress: { key: "events"; value: { after: EventKey | null } };
     tokens: { key: [string, string]; value: TokenRow; indexes: { place: [string, number, number] } };
     segments: { key: [string, number]; value: SegmentRow };
     /** Member events of senders. */
@@ -91,23 +103,32 @@ export type SessionDatabase = IDBPDatabase<SessionSchema>;
 const databaseName = (user: string, device: string): string => `alphorn-kept:${user}:${device}`;
 
 export function openSessionDatabase(factory: IDBFactory, user: string, device: string): Promise<SessionDatabase> {
-    return openDatabase<SessionSchema>(factory, databaseName(user, device), (database) => {
-        database.createObjectStore("keys", { keyPath: "name" });
-        database
-            .createObjectStore("outbox", { keyPath: "order", autoIncrement: true })
-            .createIndex("txn", "txnId", { unique: true });
-        database.createObjectStore("blobs", { keyPath: ["txnId", "part"] });
-        database.createObjectStore("answers", { keyPath: "key" });
-        database.createObjectStore("journal", { keyPath: "since" });
-        database
-            .createObjectStore("events", { keyPath: ["room", "segment", "place"] })
-            .createIndex("id", ["room", "id"]);
-        database
-            .createObjectStore("tokens", { keyPath: ["room", "token"] })
-            .createIndex("place", ["room", "segment", "place"]);
-        database.createObjectStore("segments", { keyPath: ["room", "segment"] });
-        database.createObjectStore("people", { keyPath: ["room", "user"] });
-    });
+    return openDatabase<SessionSchema>(factory, databaseName(user, device), createStores, indexChanges);
+}
+
+function createStores(database: SessionDatabase): void {
+    database.createObjectStore("keys", { keyPath: "name" });
+    database
+        .createObjectStore("outbox", { keyPath: "order", autoIncrement: true })
+        .createIndex("txn", "txnId", { unique: true });
+    database.createObjectStore("blobs", { keyPath: ["txnId", "part"] });
+    database.createObjectStore("answers", { keyPath: "key" });
+    database.createObjectStore("journal", { keyPath: "since" });
+    database.createObjectStore("events", { keyPath: ["room", "segment", "place"] }).createIndex("id", ["room", "id"]);
+    database
+        .createObjectStore("tokens", { keyPath: ["room", "token"] })
+        .createIndex("place", ["room", "segment", "place"]);
+    database.createObjectStore("segments", { keyPath: ["room", "segment"] });
+    database.createObjectStore("people", { keyPath: ["room", "user"] });
+}
+
+/** `History.cleanEarlierRows` gives the existing rows the fields of these indexes. */
+function indexChanges(database: SessionDatabase, transaction: UpgradeTransaction<SessionSchema>): void {
+    const events = transaction.objectStore("events");
+    events.createIndex("at", ["room", "at"]);
+    events.createIndex("target", ["room", "target"]);
+
+    database.createObjectStore("progress").put({ after: null }, "events").catch(logged("sessionDatabase"));
 }
 
 /** About the size of a burst of new messages. */

@@ -2,6 +2,7 @@
  * Previews of links in messages (MSC4095). The sender's client adds them to the message, so that readers do not request
  * anything from the linked website. Pure.
  */
+import type { FileOwner } from "./fileOwner.ts";
 import { cleanName } from "./names.ts";
 import { linksIn } from "./permalink.ts";
 
@@ -20,7 +21,7 @@ export interface LinkPreview {
     host: string;
     title: string;
     description: string;
-    image: { url: string; encrypted: Content | null } | null;
+    image: { url: string; encrypted: Content | null; owner?: FileOwner } | null;
 }
 
 const PREVIEWS_MAX = 3;

@@ -1,4 +1,5 @@
 /** A timeline for views: items of the client, and the rows on the screen. Pure. */
+import type { FileOwner } from "./fileOwner.ts";
 import type { Urgency } from "./compose.ts";
 import type { LinkPreview } from "./linkPreview.ts";
 import { hasMeaningfulMarkup, joinedLines, plainText } from "./plainText.ts";
@@ -45,6 +46,8 @@ export interface FileInfo {
     waveform?: readonly number[];
     thumbnail?: { url: string | null; encrypted: Record<string, unknown> | null };
     blurhash?: string;
+    /** Without it, the device does not store the file. */
+    owner?: FileOwner;
 }
 
 /** The field of a message that contains the id, salt and text of a request for approval. */

@@ -5,24 +5,14 @@ import { NodeAddresses } from "../../src/continuity/nodeAddresses.ts";
 import { ServerClock } from "../../src/continuity/serverClock.ts";
 import { failoverFetch, type Fetch } from "../../src/continuity/failover.ts";
 import { ResponseCache } from "../../src/continuity/history/responseCache.ts";
-import { type BrowserCache, FileCache } from "../../src/continuity/history/fileCache.ts";
+import { FileCache, type FileRequestInit } from "../../src/continuity/history/fileCache.ts";
 import { History, UNPROVEN, type LivePart, type Page } from "../../src/continuity/history/history.ts";
 import { SyncJournal } from "../../src/continuity/history/syncJournal.ts";
 import { offlineFetch } from "../../src/continuity/history/offlineFetch.ts";
 import { openSessionDatabase, type SessionDatabase } from "../../src/continuity/sessionDatabase.ts";
 import { NodeSelector } from "../../src/continuity/nodeSelector.ts";
+import { SimCache } from "./simCache.ts";
 import { SimCluster } from "./simulation.ts";
-
-/** An in-memory `Cache`. */
-class SimCache implements BrowserCache {
-    readonly held = new Map<string, Response>();
-    readonly #key = (of: RequestInfo | URL): string =>
-        new URL(of instanceof Request ? of.url : String(of), "http://node1").href;
-    match = async (of: RequestInfo | URL) => this.held.get(this.#key(of))?.clone();
-    put = async (of: RequestInfo | URL, response: Response) => void this.held.set(this.#key(of), response);
-    delete = async (of: RequestInfo | URL) => this.held.delete(this.#key(of));
-    keys = async () => [...this.held.keys()].map((url) => new Request(url));
-}
 
 let fileCache = new SimCache();
 const ROOM = "!r:b";
@@ -323,30 +313,43 @@ describe("without a server", () => {
         offline.stop();
     });
 
-    it("an opened file can be opened again, but is requested from a node while one answers", async () => {
+    it("an opened file can be opened again, and is requested from a node once it is a day old", async () => {
         fileCache = new SimCache();
         const cluster = new SimCluster();
-        let body = "first";
-        cluster.handler = () => new Response(body, { headers: { "content-length": String(body.length) } });
-        const address = "http://node1/_matrix/client/v1/media/download/b/x";
-        const online = client(cluster);
-        expect(await (await online.fetch(address)).text()).toBe("first");
-        body = "second";
-        expect(await (await online.fetch(address)).text()).toBe("second");
-        const stored = new FileCache(async () => fileCache);
-        await expect.poll(async () => (await stored.get(new URL(address).pathname))?.text()).toBe("second");
-        online.stop();
+        const path = "/_matrix/client/v1/media/download/b/x";
+        const file = (body: string) => new Response(body, { headers: { "content-length": String(body.length) } });
+        const stored = async () => (await new FileCache(async () => fileCache).get(path))?.text();
+        const storeOld = () => new FileCache(async () => fileCache).writer(path, "profile", 0)(file("old"));
+        const read = async (init: FileRequestInit = { keptFor: "profile" }) => {
+            const { fetch, stop } = client(cluster);
+            return (await fetch(`http://node1${path}`, init).finally(stop)).text();
+        };
+
+        cluster.handler = () => file("first");
+        expect(await read({})).toBe("first");
+        await storeOld();
+        expect(await read()).toBe("first");
+        await expect.poll(stored).toBe("first");
+
+        cluster.handler = () => file("second");
+        expect(await read()).toBe("first");
+        expect(await read({})).toBe("second");
+
+        await storeOld();
+        cluster.handler = () => new Response("deleted", { status: 404 });
+        expect(await read()).toBe("deleted");
+        await expect.poll(stored).toBeUndefined();
+
+        await storeOld();
         for (const node of cluster.nodes) node.kill();
-        const offline = client(cluster);
-        expect(await (await offline.fetch(address)).text()).toBe("second");
-        offline.stop();
+        expect(await read()).toBe("old");
     });
 
     it("the size of stored files is limited", async () => {
         const cache = new SimCache();
         const files = new FileCache(async () => cache, 25);
-        for (const name of ["a", "b", "c"])
-            await files.put(`/${name}`, new Response("0123456789", { headers: { "content-length": "10" } }));
+        const file = () => new Response("0123456789", { headers: { "content-length": "10" } });
+        for (const name of ["a", "b", "c"]) await files.writer(`/${name}`, "profile", 0)(file());
         expect(await files.get("/a")).toBeNull();
         expect(await (await files.get("/c"))?.text()).toBe("0123456789");
     });

@@ -17,6 +17,7 @@ import type {
     ThreadSummary,
     TimelineItem,
 } from "../../model/timeline.ts";
+import { withFileOwner } from "./fileOwner.ts";
 import { priorityOf } from "./priority.ts";
 import { APPROVAL_FIELD, withoutTextTricks } from "../../model/timeline.ts";
 import type { PendingChanges } from "./pendingChanges.ts";
@@ -135,7 +136,7 @@ function messageOf(
         own: sender === me,
         at: timeOf(event),
         arrivedAt: lateArrivalOf(event),
-        content,
+        content: withFileOwner(content, room.roomId, event, edit),
         edited: edit !== null,
         edit: edit ? { id: edit.getId() ?? "", at: timeOf(edit) } : undefined,
         encrypted: event.isEncrypted(),

@@ -1,6 +1,6 @@
 /**
- * The message history on the device: everything that was loaded or received, exactly as the server sent it. Encrypted
- * messages remain encrypted. Rooms can therefore be scrolled back without a server.
+ * The message history on the device: everything that was loaded or received, without what has been deleted, replaced or has
+ * expired (`eventRows.ts`). Encrypted messages remain encrypted. Rooms can therefore be scrolled back without a server.
  *
  * Each event names the one directly before it, once a sync or a page of the server has proven that. The server's pagination
  * tokens are stored with the event that follows them, so that a request with a token gets the same response as from the
@@ -10,10 +10,12 @@
  * still read, and marked as unproven. Each page from the server repairs the part that it covers.
  */
 
-import type { IDBPTransaction } from "idb";
 import { runTransaction } from "../database.ts";
-import type { Event, EventRow, SegmentRow, SessionDatabase, SessionSchema, TokenRow } from "../sessionDatabase.ts";
+import type { Event, EventRow, SegmentRow, SessionDatabase, TokenRow } from "../sessionDatabase.ts";
 import { logged } from "../../model/failureLog.ts";
+import { KnownChanges } from "../../model/knownChanges.ts";
+import { remainsOf, type RoomChanges } from "../../model/remains.ts";
+import { cleanFamilies, type ReadTransaction, rowWith, type StoreName, type WriteTransaction } from "./eventRows.ts";
 
 export interface Page {
     chunk: Event[];
@@ -40,18 +42,17 @@ interface Placement {
     previous: string | null;
 }
 
-type StoreName = "events" | "tokens" | "segments" | "people";
-type ReadTransaction = IDBPTransaction<SessionSchema, StoreName[], IDBTransactionMode>;
-type WriteTransaction = IDBPTransaction<SessionSchema, StoreName[], "readwrite">;
-
-const STORES: StoreName[] = ["events", "tokens", "segments", "people"];
+const STORES: StoreName[] = ["events", "tokens", "segments", "people", "progress"];
 const BYTES_MAX = 96 * 1024 * 1024;
 /** The maximum number of events in one response, even if the next token is further away. */
 const CHUNK_MAX = 500;
 /** What a row needs besides its event. */
 const ROW_BYTES = 100;
+/** A removal handles this many messages in one transaction. The page and other writes run in between. */
+const REMOVAL_BATCH = 100;
 
 export class History {
+    readonly changes = new KnownChanges();
     readonly #database: SessionDatabase;
     readonly #bytesMax: number;
     readonly #now: () => number;
@@ -59,6 +60,8 @@ export class History {
     #bytes: number | null = null;
     /** Parts of large sync responses that have not been written yet, by room. */
     readonly #deferred = new Map<string, LivePart[]>();
+    /** For the rooms in which it has been looked up: nothing that can expire is older. */
+    readonly #oldest = new Map<string, number>();
 
     constructor(database: SessionDatabase, now: () => number, bytesMax = BYTES_MAX) {
         this.#database = database;
@@ -92,12 +95,12 @@ export class History {
     }
 
     #writeLive(room: string, part: LivePart): Promise<void> {
-        return this.#enqueue(async (transaction) => {
+        return this.#write(room, part.events, async (transaction, changes) => {
             let previous = part.previous;
             let neighbour = previous === null ? undefined : await eventById(transaction, room, previous);
 
             for (const [index, event] of part.events.filter(hasEventId).entries()) {
-                const row = await this.#put(transaction, room, event, { neighbour, side: "last", previous });
+                const row = await this.#put(transaction, changes, event, { neighbour, side: "last", previous });
                 if (index === 0 && part.token) await putToken(transaction, part.token, row);
                 [previous, neighbour] = [row.id, row];
             }
@@ -107,14 +110,14 @@ export class History {
     /** Stores a response to a request for older messages. */
     addOlder(room: string, from: string, page: Page): Promise<void> {
         void this.#writeDeferred(room);
-        return this.#enqueue(async (transaction) => {
+        return this.#write(room, page.chunk ?? [], async (transaction, changes) => {
             const chunk = (page.chunk ?? []).filter(hasEventId);
             let neighbour = await eventAfter(transaction, room, from);
             if (!neighbour) return;
 
             for (const event of chunk) {
                 await transaction.objectStore("events").put({ ...neighbour, previous: event.event_id as string });
-                neighbour = await this.#put(transaction, room, event, { neighbour, side: "first", previous: null });
+                neighbour = await this.#put(transaction, changes, event, { neighbour, side: "first", previous: null });
             }
 
             if (page.end) await putToken(transaction, page.end, neighbour);
@@ -149,6 +152,32 @@ export class History {
         });
     }
 
+    /** Applies to these messages what `changes` knows of them. */
+    async clean(room: string, ids: readonly string[]): Promise<void> {
+        for (let from = 0; from < ids.length; from += REMOVAL_BATCH) {
+            const batch = ids.slice(from, from + REMOVAL_BATCH);
+            await this.#enqueue((transaction) => this.#clean(transaction, this.changes.forkOf(room), batch));
+        }
+    }
+
+    /** Removes the messages that have expired according to `changes`. Reads nothing while it is known that there are none. */
+    async expire(rooms: readonly string[]): Promise<void> {
+        const isDue = (room: string): boolean =>
+            (this.#oldest.get(room) ?? -Infinity) < (this.changes.of(room).expiredBefore ?? -Infinity);
+
+        await this.#queue;
+        for (let due = rooms.filter(isDue); due.length > 0; due = due.filter(isDue)) {
+            const batch = due.slice(0, REMOVAL_BATCH);
+            await this.#enqueue((transaction) => this.#expireSome(transaction, batch));
+        }
+    }
+
+    /** Indexes and cleans the rows that version 1.2 has written. It continues where an earlier page has stopped. */
+    async cleanEarlierRows(): Promise<void> {
+        while (await this.#database.get("progress", "events"))
+            await this.#enqueue((transaction) => this.#cleanSomeEarlierRows(transaction));
+    }
+
     /** The stored bytes. */
     async size(): Promise<number> {
         const rows = await this.#database.getAll("segments");
@@ -173,9 +202,74 @@ export class History {
     /** Called when a room was left, or when its messages have to disappear. */
     async deleteRoom(room: string): Promise<void> {
         this.#deferred.delete(room);
-        const rows = await this.#database.getAll("segments", roomRange(room));
-        for (const row of rows) await this.#deleteSegment(row);
-        await this.#database.delete("people", roomRange(room));
+
+        await this.#enqueue(async (transaction) => {
+            for (const name of ["events", "tokens", "segments", "people"] as const)
+                await transaction.objectStore(name).delete(roomRange(room));
+            this.#bytes = null;
+        });
+    }
+
+    /** Notes the oldest time of each of these rooms, and cleans one batch of expired messages. */
+    async #expireSome(transaction: WriteTransaction, rooms: readonly string[]): Promise<void> {
+        const byTime = transaction.objectStore("events").index("at");
+        const cursors = await Promise.all(rooms.map((room) => byTime.openKeyCursor(roomRange(room))));
+        for (const [index, room] of rooms.entries()) this.#oldest.set(room, cursors[index]?.key[1] ?? Infinity);
+
+        let budget = REMOVAL_BATCH;
+        for (const room of rooms) {
+            const changes = this.changes.forkOf(room);
+            const before = changes.expiredBefore ?? -Infinity;
+            if (budget <= 0 || this.#oldest.get(room)! >= before) continue;
+
+            const rows = await byTime.getAll(IDBKeyRange.bound([room], [room, before], false, true), budget);
+            const ids = rows.map(({ id }) => id);
+            await this.#clean(transaction, changes, ids);
+            budget -= ids.length;
+        }
+    }
+
+    async #cleanSomeEarlierRows(transaction: WriteTransaction): Promise<void> {
+        const [events, progress] = [transaction.objectStore("events"), transaction.objectStore("progress")];
+        const { after } = (await progress.get("events")) ?? {};
+        if (after === undefined) return;
+
+        const rows = await events.getAll(after && IDBKeyRange.lowerBound(after, true), REMOVAL_BATCH);
+        await Promise.all(rows.map((row) => events.put(rowWith(row, row.event))));
+
+        for (const room of new Set(rows.map((row) => row.room))) {
+            const own = rows.filter((row) => row.room === room);
+            const changes = this.changes.forkOf(room);
+            for (const { event } of own) changes.learn(event);
+
+            const outdated = own.filter(({ event }) => remainsOf(event, changes) !== event).map(({ id }) => id);
+            await this.#clean(transaction, changes, [...changes.subjects, ...outdated]);
+            this.#oldest.delete(room);
+        }
+
+        const last = rows.at(-1);
+        if (last) await progress.put({ after: [last.room, last.segment, last.place] }, "events");
+        else await progress.delete("events");
+    }
+
+    async #clean(transaction: WriteTransaction, changes: RoomChanges, ids: readonly string[]): Promise<void> {
+        const growth = await cleanFamilies(transaction, changes, ids);
+        if (this.#bytes !== null) this.#bytes += growth;
+    }
+
+    /** Runs `work`, which stores `events`. What these delete or replace is removed in the same transaction. */
+    #write(
+        room: string,
+        events: readonly Event[],
+        work: (transaction: WriteTransaction, changes: RoomChanges) => Promise<void>,
+    ): Promise<void> {
+        return this.#enqueue(async (transaction) => {
+            const changes = this.changes.forkOf(room);
+            for (const event of events) changes.learn(event);
+
+            await work(transaction, changes);
+            await this.#clean(transaction, changes, changes.subjects);
+        });
     }
 
     async #deleteSegment({ room, segment }: SegmentRow): Promise<void> {
@@ -194,16 +288,19 @@ export class History {
     }
 
     /** Stores an event, beside its neighbour if that is at this side of its segment. A known event stays where it is. */
-    async #put(transaction: WriteTransaction, room: string, event: Event, where: Placement): Promise<EventRow> {
+    async #put(transaction: WriteTransaction, changes: RoomChanges, sent: Event, where: Placement): Promise<EventRow> {
         const { neighbour, side, previous } = where;
-        const id = event.event_id as string;
+        const [room, id] = [changes.roomId, sent.event_id as string];
         const known = await eventById(transaction, room, id);
+        // A sync may be replayed from the journal, and a page may come from a node that is behind.
+        if (known) changes.learn(known.event);
+
+        const event = remainsOf(known && side === "last" ? known.event : sent, changes);
         const segments = transaction.objectStore("segments");
 
         let row: EventRow;
         if (known) {
-            // A sync may be replayed from the journal, and must not undo a deletion.
-            row = { ...known, event: side === "first" ? event : known.event, ...(previous ? { previous } : {}) };
+            row = rowWith({ ...known, ...(previous ? { previous } : {}) }, event);
         } else {
             const beside = neighbour && (await segments.get([room, neighbour.segment]));
             const segment = beside && beside[side] === neighbour.place ? beside : await newSegment(transaction, room);
@@ -212,11 +309,12 @@ export class History {
             if (segment === beside) segment[side] += side === "last" ? 1 : -1;
             await segments.put({ ...segment, bytes: segment.bytes + bytes, usedAt: this.#now() });
             if (this.#bytes !== null) this.#bytes += bytes;
-            row = { room, segment: segment.segment, place: segment[side], id, event, previous };
+            row = rowWith({ room, segment: segment.segment, place: segment[side], id, previous }, event);
         }
 
         await transaction.objectStore("events").put(row);
-        if (event.type === "m.room.redaction") await applyRedaction(transaction, room, event);
+        const oldest = this.#oldest.get(room);
+        if (oldest !== undefined) this.#oldest.set(room, Math.min(oldest, row.at ?? Infinity));
 
         return row;
     }
@@ -240,18 +338,6 @@ export class History {
 
 function hasEventId(event: Event): boolean {
     return typeof event.event_id === "string";
-}
-
-/** Also redacts the stored event. State events remain, because only the server knows which fields are preserved. */
-async function applyRedaction(transaction: WriteTransaction, room: string, redaction: Event): Promise<void> {
-    const content = redaction.content as { redacts?: unknown } | undefined;
-    const id = redaction.redacts ?? content?.redacts;
-    const row = typeof id === "string" ? await eventById(transaction, room, id) : undefined;
-    if (!row || row.event.state_key !== undefined) return;
-    const unsigned = { redacted_because: redaction };
-    await transaction
-        .objectStore("events")
-        .put({ ...row, event: { ...row.event, content: {}, unsigned } } satisfies EventRow);
 }
 
 function roomRange(room: string): IDBKeyRange {

@@ -5,7 +5,7 @@ import type { Fetch } from "../failover.ts";
 import type { NodeSelector } from "../nodeSelector.ts";
 import { pause, type Runtime } from "../runtime.ts";
 import type { ResponseCache } from "./responseCache.ts";
-import { type FileCache, isFileRequest } from "./fileCache.ts";
+import { type FileCache, type FileRequestInit, isFileRequest, type KeptFor } from "./fileCache.ts";
 import type { History, Page } from "./history.ts";
 import type { SyncJournal } from "./syncJournal.ts";
 import { logged } from "../../model/failureLog.ts";
@@ -31,8 +31,16 @@ interface ApiRequest {
     init: RequestInit;
 }
 
+/** The stores of a session that hold messages or their files. */
+export type MessageStores = Pick<OfflineDependencies, "history" | "journal" | "files">;
+
+const storesByFetch = new WeakMap<Fetch, MessageStores>();
+
+/** Null for a function that stores nothing, as on a shared computer. */
+export const storesBehind = (fetch: Fetch): MessageStores | null => storesByFetch.get(fetch) ?? null;
+
 export function offlineFetch(parts: OfflineDependencies, next: Fetch): Fetch {
-    return async (input, init = {}) => {
+    const fetch: Fetch = async (input, init: FileRequestInit = {}) => {
         const url = new URL(input);
         const base = parts.addresses.baseOf(url);
         if (base === null) return next(input, init);
@@ -42,11 +50,14 @@ export function offlineFetch(parts: OfflineDependencies, next: Fetch): Fetch {
         if (method === "GET" && /^\/_matrix\/client\/v3\/sync\?/.test(path)) return syncRequest(parts, next, asked);
         const room = /^\/_matrix\/client\/v3\/rooms\/([^/]+)\/messages\?/.exec(path)?.[1];
         if (method === "GET" && room) return messagesRequest(parts, next, asked, decodeURIComponent(room));
-        if (parts.files && init.cache !== "no-store" && isFileRequest(method, path))
-            return fileRequest(parts, parts.files, next, asked);
+        if (parts.files && init.keptFor && isFileRequest(method, path))
+            return fileRequest(parts, parts.files, next, asked, init.keptFor);
         const key = parts.responses.keyOf(method, path, init.body);
         return key === null ? next(input, init) : cachedRequest(parts, next, asked, key);
     };
+
+    storesByFetch.set(fetch, parts);
+    return fetch;
 }
 
 /** Requests at startup: answered by the server if it responds soon, otherwise with the stored response. */
@@ -71,7 +82,7 @@ async function cachedRequest(
 }
 
 async function syncRequest(parts: OfflineDependencies, next: Fetch, asked: ApiRequest): Promise<Response> {
-    const { runtime, journal, history } = parts;
+    const { runtime, journal } = parts;
     const since = asked.query.get("since");
     const before = previousSince.get(journal);
     if (since !== null) {
@@ -84,8 +95,6 @@ async function syncRequest(parts: OfflineDependencies, next: Fetch, asked: ApiRe
         if (!response.ok) return;
         const text = await response.clone().text();
         const body = JSON.parse(text) as SyncBody;
-        for (const room of Object.keys(body.rooms?.leave ?? {}))
-            void history.deleteRoom(room).catch(logged("offlineFetch"));
         // The SDK stores the first sync response itself.
         if (since !== null && body.next_batch) {
             await journal.add(since, body.next_batch, text, runtime.now()).catch(logged("offlineFetch"));
@@ -100,7 +109,6 @@ const previousSince = new WeakMap<SyncJournal, string>();
 
 interface SyncBody {
     next_batch?: string;
-    rooms?: { leave?: Record<string, unknown> };
 }
 
 async function messagesRequest(
@@ -129,16 +137,22 @@ async function messagesRequest(
     });
 }
 
-function fileRequest(parts: OfflineDependencies, files: FileCache, next: Fetch, asked: ApiRequest): Promise<Response> {
-    const stored = (): Promise<Response | null> => files.get(asked.path).catch(logged("offlineFetch", null));
-    return networkFirst(
-        parts,
-        asked,
-        next,
-        stored,
-        async (response) => void files.put(asked.path, response).catch(logged("offlineFetch")),
-        false,
-    );
+/** Files bypass the HTTP cache, from which a page can remove nothing. A fresh copy is used in its place. */
+async function fileRequest(
+    parts: OfflineDependencies,
+    files: FileCache,
+    next: Fetch,
+    asked: ApiRequest,
+    keptFor: KeptFor,
+): Promise<Response> {
+    const now = parts.runtime.now();
+    const write = files.writer(asked.path, keptFor, now);
+    const stored = (freshAt?: number): Promise<Response | null> =>
+        files.get(asked.path, freshAt).catch(logged("offlineFetch", null));
+
+    const fresh = await stored(now);
+    const heed = async (response: Response): Promise<void> => void write(response).catch(logged("offlineFetch"));
+    return fresh ?? networkFirst(parts, asked, next, stored, heed, false);
 }
 
 /**

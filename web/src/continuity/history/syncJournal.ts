@@ -2,6 +2,8 @@
  * Sync responses since the SDK last wrote its store, which it does every few minutes. Without them, a page that is
  * opened without a server would miss the latest messages: the SDK requests what follows its stored token, and the
  * journal responds like the server. Encrypted messages remain encrypted.
+ *
+ * Responses are never changed. What is gone leaves the journal because the SDK's store is cleaned and written.
  */
 
 import { runTransaction } from "../database.ts";
@@ -11,10 +13,17 @@ import type { JournalEntry, SessionDatabase } from "../sessionDatabase.ts";
 const AGE_MAX_MS = 15 * 60 * 1000;
 const BYTES_MAX = 16 * 1024 * 1024;
 
+interface Summary {
+    since: string;
+    next: string;
+    at: number;
+    size: number;
+}
+
 export class SyncJournal {
     readonly #database: SessionDatabase;
     /** The stored responses, oldest first. */
-    #entries: { since: string; at: number; size: number }[] | null = null;
+    #entries: Summary[] | null = null;
 
     constructor(database: SessionDatabase) {
         this.#database = database;
@@ -25,9 +34,16 @@ export class SyncJournal {
         // The response contains nothing new.
         if (since === next) return;
         const held = await this.#loadEntries();
-        held.push({ since, at, size: body.length });
+        // The server has answered anew where an earlier page had gone on. What followed there is never requested again.
+        const replaced = chainFrom(held, since);
+        const old = [...replaced];
+        held.splice(0, held.length, ...held.filter((one) => !replaced.has(one.since)), {
+            since,
+            next,
+            at,
+            size: body.length,
+        });
         const entry: JournalEntry = { since, next, body, at, taken: false };
-        const old: string[] = [];
         let bytes = held.reduce((sum, one) => sum + one.size, 0);
         while (held[0] && held.length > 1 && (at - held[0].at > AGE_MAX_MS || bytes > BYTES_MAX)) {
             bytes -= held[0].size;
@@ -61,16 +77,34 @@ export class SyncJournal {
         return JSON.stringify(body);
     }
 
-    async clear(): Promise<void> {
-        this.#entries = [];
-        await this.#database.clear("journal");
+    /** Deletes all responses but those that follow this token, up to which the SDK has written its store. */
+    async keepAfter(token: string | null): Promise<void> {
+        const held = await this.#loadEntries();
+        const kept = chainFrom(held, token);
+        const old = held.filter(({ since }) => !kept.has(since));
+        if (old.length === 0) return;
+
+        await runTransaction(this.#database, ["journal"], "readwrite", (transaction) =>
+            Promise.all(old.map(({ since }) => transaction.objectStore("journal").delete(since))),
+        );
+        held.splice(0, held.length, ...held.filter((entry) => !old.includes(entry)));
     }
 
-    async #loadEntries(): Promise<{ since: string; at: number; size: number }[]> {
+    async #loadEntries(): Promise<Summary[]> {
         if (this.#entries) return this.#entries;
         const all = await this.#database.getAll("journal");
         all.sort((a, b) => a.at - b.at);
-        this.#entries ??= all.map(({ since, at, body }) => ({ since, at, size: body.length }));
+        this.#entries ??= all.map(({ since, next, at, body }) => ({ since, next, at, size: body.length }));
         return this.#entries;
     }
+}
+
+/** The tokens of the responses that follow each other from this one on. */
+function chainFrom(entries: readonly Summary[], token: string | null): Set<string> {
+    const nextOf = new Map(entries.map(({ since, next }) => [since, next]));
+    const chain = new Set<string>();
+
+    for (let since = token; since !== null && !chain.has(since); since = nextOf.get(since) ?? null) chain.add(since);
+
+    return chain;
 }

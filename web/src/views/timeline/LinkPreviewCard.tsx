@@ -12,7 +12,7 @@ export function LinkPreviewCard({ preview: { url, host, title, description, imag
     return (
         // The text of the message contains the same link, and the timeline has a single tab stop.
         <a className="link-card" href={url} target="_blank" rel="noreferrer noopener nofollow" tabIndex={-1}>
-            {image && (image.encrypted ? <EncryptedImage image={image} /> : <PlainImage mxc={image.url} />)}
+            {image && (image.encrypted ? <EncryptedImage image={image} /> : <PlainImage image={image} />)}
             <span className="grow">
                 <span className="xs dim ell">{host}</span>
                 {title && (
@@ -30,13 +30,13 @@ export function LinkPreviewCard({ preview: { url, host, title, description, imag
     );
 }
 
-function PlainImage({ mxc }: { mxc: string }) {
-    const src = useStore(useClient().media.thumbnail(mxc, IMAGE_PX));
+function PlainImage({ image: { url, owner } }: { image: NonNullable<LinkPreview["image"]> }) {
+    const src = useStore(useClient().media.messageThumbnail(url, IMAGE_PX, owner));
     return <span className="link-image">{src && <img src={src} alt="" />}</span>;
 }
 
-function EncryptedImage({ image: { url, encrypted } }: { image: NonNullable<LinkPreview["image"]> }) {
-    const file = useMemo<FileInfo>(() => ({ name: "", mime: "", sizeBytes: null, url, encrypted }), [url, encrypted]);
+function EncryptedImage({ image }: { image: NonNullable<LinkPreview["image"]> }) {
+    const file = useMemo<FileInfo>(() => ({ name: "", mime: "", sizeBytes: null, ...image }), [image]);
     const { url: src } = useFile(file, null, "file");
     return <span className="link-image">{src && <img src={src} alt="" />}</span>;
 }

@@ -1,0 +1,49 @@
+/** Connects `Removal` to the source of changes, and to the places of a signed-in client. */
+import { type MatrixClient, RoomEvent } from "matrix-js-sdk";
+import type { Continuity } from "../../continuity/continuity.ts";
+import { storesBehind } from "../../continuity/history/offlineFetch.ts";
+import { personalStorageOf } from "../deviceStorage.ts";
+import type { MessageSource } from "../history/messageSource.ts";
+import type { Media } from "../media/media.ts";
+import type { MessageFiles } from "../media/messageFiles.ts";
+import { cleanPushKeys } from "../notifications/pushKeys.ts";
+import { SyncStore } from "../sdk/syncStore.ts";
+import type { Session } from "../session/session.ts";
+import { StoredValue } from "../storedValue.ts";
+import { Removal } from "./removal.ts";
+
+interface Client {
+    sdk: MatrixClient;
+    session: Session;
+    continuity: Continuity;
+    messageSource: MessageSource;
+    media: Media;
+    files: MessageFiles;
+    stopped: AbortSignal;
+}
+
+/** Call this when the stores are open, before the first sync. */
+export async function startRemoval(client: Client): Promise<Removal> {
+    const { sdk, session } = client;
+    const stored = client.continuity.session.getSnapshot();
+
+    const removal = new Removal(
+        {
+            stores: stored && storesBehind(stored.fetch),
+            syncStore: sdk.store instanceof SyncStore ? sdk.store : null,
+            inMemory: [client.files, client.media],
+            cleanPushKeys: (changes, dropped) => cleanPushKeys(sdk, changes, dropped),
+            failures: new StoredValue(personalStorageOf(session), "failed removals"),
+        },
+        client.stopped,
+    );
+    await removal.start();
+
+    client.messageSource.onChange(removal.add);
+    // Nothing is reported of a room after it has been left.
+    sdk.on(RoomEvent.MyMembership, ({ roomId }, membership) => {
+        if (membership === "leave" || membership === "ban") removal.add({ kind: "missed", roomId });
+    });
+
+    return removal;
+}
