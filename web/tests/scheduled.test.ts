@@ -28,3 +28,15 @@ test("the list contains messages only, the next one first", () => {
     ]);
     for (const bad of [null, {}, { delayed_events: 1 }]) expect(parseDelayedEvents(bad)).toEqual([]);
 });
+
+test("messages that the server could not send are listed with their error", () => {
+    const error = { errcode: "M_FORBIDDEN", error: "you are not in this room" };
+    const found = parseDelayedEvents({
+        delayed_events: [event("waits")],
+        "io.alphorn.failed": [event("failed", { delay_ms: 1, error })],
+    });
+    expect(found.map((one) => [one.id, one.error])).toEqual([
+        ["failed", error],
+        ["waits", null],
+    ]);
+});

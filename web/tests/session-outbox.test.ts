@@ -54,13 +54,13 @@ test("a refused message can be sent again or discarded", async () => {
     await advance(10);
     expect(outbox.getSnapshot()).toMatchObject([{ state: "refused", refusal: "closed-room" }]);
     closed = false;
-    outbox.retry(txnId);
+    await outbox.retry(txnId);
     await advance(10);
     expect(states()).toEqual(["one: sent"]);
     closed = true;
     const other = await sayIn(outbox, "two");
     await advance(10);
-    expect(await outbox.discard(other)).toMatchObject({ content: { body: "two" } });
+    expect(await outbox.discard(other)).toBe(true);
     expect(states()).toEqual(["one: sent"]);
 });
 

@@ -96,6 +96,26 @@ test("unsent messages and their files", async () => {
     );
 });
 
+test("unsent messages are sent, and then keep neither text nor file", async () => {
+    const session = await continuity().openSession(ANNA, "ANNA1");
+    const sent: unknown[] = [];
+    session.startSending({
+        send: async ({ txnId, content }) => `$${sent.push([txnId, content.body])}`,
+        upload: async ({ content }, [file]) => ({ ...content, body: await file?.blob.text() }),
+        recall: async () => null,
+    });
+    await expect.poll(() => session.outbox.getSnapshot().unsent).toBe(0);
+    session.close();
+    expect(sent.slice(0, 2)).toEqual([
+        ["a0", "Written without a server"],
+        ["a1", "Anna, then Beat"],
+    ]);
+
+    const { items } = (await continuity().openSession(ANNA, "ANNA1")).outbox.getSnapshot();
+    expect(items.flatMap(({ content }) => content.body ?? [])).toEqual(["Too late"]);
+    expect(await (await openSessionDatabase(indexedDB, ANNA, "ANNA1")).count("blobs")).toBe(0);
+});
+
 test("history, cached responses and nodes", async () => {
     const page = continuity();
     const session = await page.openSession(ANNA, "ANNA1");

@@ -68,6 +68,7 @@ interface Unsent {
     key: string;
     text: string;
     isOnItsWay?: boolean;
+    isDeletion?: boolean;
 }
 
 export class AlphornClient {
@@ -210,6 +211,8 @@ export class AlphornClient {
         this.drafts = drafts;
         this.outbox = outbox;
         this.messageSource.follow(outbox);
+        this.messageSource.onChange((change) => outbox.forgetSent(change));
+        drafts.followMessages(this.messageSource);
         if (this.session.fresh) this.#readStartDocument();
         else this.rooms.showCached(seen.rooms);
         this.spaces.showCached(seen.spaces);
@@ -353,7 +356,6 @@ export class AlphornClient {
                 unread: this.unread,
                 reading: this.reading,
                 outbox: this.outbox,
-                pendingDeletions: this.messages.pendingDeletions,
                 reports: this.keyring.requests,
             });
         this.#timelines.delete(key);
@@ -368,14 +370,9 @@ export class AlphornClient {
 
     /** What the user has written, and only this device has. `key` is that of the composer. */
     unsent(): Unsent[] {
-        const waiting = (this.outbox?.getSnapshot() ?? []).filter((item) => item.state !== "sent");
         return [
             ...this.unsentActions.getSnapshot(),
-            ...waiting.map(({ roomId, content, state }) => ({
-                key: roomId,
-                text: String(content.body ?? "…"),
-                isOnItsWay: state !== "refused",
-            })),
+            ...(this.outbox?.unsent() ?? []),
             ...(this.drafts?.written() ?? []),
             ...(this.drafts?.leaving.getSnapshot() ? [{ key: "", text: "…", isOnItsWay: true }] : []),
         ];
@@ -414,6 +411,7 @@ export class AlphornClient {
 
     /** Signs this device out, if the server answers, and deletes all data on this device. Call `saveKeys` first. */
     async signOut(): Promise<void> {
+        await this.outbox?.sendDeletions().catch(logged("client"));
         this.keyring?.stop();
         await Promise.race([
             this.sdk.logout(true).catch(logged("client")),

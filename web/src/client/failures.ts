@@ -25,6 +25,7 @@ export type FailureKind =
     | "too-many"
     | "forbidden"
     | "closed-room"
+    | "not-member"
     | "server-not-allowed"
     | "server-unreachable"
     | "server-refused"

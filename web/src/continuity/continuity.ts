@@ -12,7 +12,7 @@ import { offlineFetch } from "./history/offlineFetch.ts";
 import { deleteSessionDatabase, hasFreeSpace, openSessionDatabase, type SessionDatabase } from "./sessionDatabase.ts";
 import { NoticeStore } from "./notice.ts";
 import { type Channel, Outbox } from "./outbox/outbox.ts";
-import type { Transport } from "./outbox/item.ts";
+import { isOpenDeletion, type Transport } from "./outbox/item.ts";
 import { OutboxRecords } from "./outbox/records.ts";
 import { type Locks, Sender } from "./outbox/sender.ts";
 import { OutboxCipher } from "./outbox/cipher.ts";
@@ -175,17 +175,25 @@ export class SessionContinuity {
         this.#sender?.stop();
         const sender = new Sender(this.#platform.runtime, this.outbox, transport);
         this.#sender = sender;
+        sender.setConnected(this.#parent.status.getSnapshot().state === "ok");
         sender.start(this.#platform.locks, `alphorn-outbox:${this.#name}`);
         let before = this.#parent.status.getSnapshot();
         this.#unsubscribe();
         this.#unsubscribe = this.#parent.status.subscribe(() => {
             const status = this.#parent.status.getSnapshot();
+            sender.setConnected(status.state === "ok");
             // Retries immediately when the connection has recovered or another node is used.
             if (status.state === "ok" && (before.state !== "ok" || status.switchCount !== before.switchCount))
                 sender.retryNow();
             if (status.state === "ok") void this.outbox.discardOldSent(SENT_EXPIRY_MS);
             before = status;
         });
+    }
+
+    /** Sends every deletion without further delay, and lets nothing before it wait for a file. */
+    async hurryDeletions(): Promise<void> {
+        await this.outbox.releaseHeld();
+        this.#sender?.hurry(this.outbox.getSnapshot().items.filter(isOpenDeletion));
     }
 
     stopSending(): void {

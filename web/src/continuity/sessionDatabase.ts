@@ -17,9 +17,13 @@ export interface OutboxRecord {
     roomId: string;
     state: "waiting" | "sent" | "refused" | "withdrawn";
     createdAt: number;
+    notBefore?: number;
+    sendAt?: number;
     eventId: string | null;
     refusal: { errcode: string; reason: string } | null;
     tried: boolean;
+    /** Version 1.2 did not store it. */
+    revision?: number;
     sealed: SealedData;
 }
 

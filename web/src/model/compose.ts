@@ -1,8 +1,9 @@
 /** Builds the content of messages: mentions, replies, edits, threads. Pure. */
 import { remainingPreviews, LINK_PREVIEWS } from "./linkPreview.ts";
 import { formatMarkdown } from "./markdown.ts";
-import { placeMentions, ROOM, type Mention } from "./mentions.ts";
+import { mentionedIds, placeMentions, ROOM, type Mention } from "./mentions.ts";
 import { linksIn } from "./permalink.ts";
+import { withoutSendingMarks } from "./sendingMarks.ts";
 
 export type { Mention };
 export type Content = Record<string, unknown>;
@@ -16,10 +17,6 @@ export type Urgency = "urgent" | "critical";
 export function urgencyOf(content: Content): Urgency | null {
     const mark = content[PRIORITY];
     return mark === "urgent" || mark === "critical" ? mark : null;
-}
-
-export function priorityContent(urgency: Urgency | null | undefined): Content {
-    return urgency ? { [PRIORITY]: urgency } : {};
 }
 
 /** The preview of a link in the text. Its content is null if the user has removed it. */
@@ -45,27 +42,46 @@ const FALLBACK_MAX = 2_000;
 const matrixToUrl = (id: string): string =>
     `https://matrix.to/#/${encodeURIComponent(id).replace(/%40/g, "@").replace(/%3A/g, ":")}`;
 
-/** `m.mentions` for these mentions and the author of the original message. */
-function mentionsContent(mentions: readonly Mention[], also: readonly string[] = []): Content {
-    const ids = [...new Set([...mentions.filter((one) => one.id !== ROOM).map((one) => one.id), ...also])];
+/** `m.mentions` for these mentions. */
+function mentionsContent(mentions: readonly Mention[]): Content {
+    const ids = [...new Set(mentions.filter((one) => one.id !== ROOM).map((one) => one.id))];
     return {
         ...(ids.length > 0 ? { user_ids: ids } : {}),
         ...(mentions.some((one) => one.id === ROOM) ? { room: true } : {}),
     };
 }
 
-export interface MessageInput {
-    text: string;
-    mentions: readonly Mention[];
+/** What any kind of message takes from its draft. */
+export interface MessageContext {
     reply?: ReplyTo | null;
     thread?: ThreadPosition | null;
     urgency?: Urgency | null;
-    preview?: ComposedPreview | null;
     me: string;
 }
 
+export interface MessageInput extends MessageContext {
+    text: string;
+    mentions: readonly Mention[];
+    preview?: ComposedPreview | null;
+}
+
+/** Makes a message a reply, which mentions the author of the original, puts it into a thread, and marks it as urgent. */
+export function inContext(content: Content, { reply, thread, urgency, me }: MessageContext): Content {
+    const ids = new Set([...mentionedIds(content), ...(reply && reply.sender !== me ? [reply.sender] : [])]);
+
+    return {
+        ...content,
+        "m.mentions": {
+            ...(content["m.mentions"] as Content | undefined),
+            ...(ids.size > 0 && { user_ids: [...ids] }),
+        },
+        ...(urgency && { [PRIORITY]: urgency }),
+        ...relationContent(reply, thread),
+    };
+}
+
 /** The content of a text message. `/me` creates an emote. */
-export function messageContent({ text, mentions, reply, thread, urgency, preview, me }: MessageInput): Content {
+export function messageContent({ text, mentions, preview, ...context }: MessageInput): Content {
     const emote = /^\/me\s/.test(text);
     // The server would refuse unpaired surrogates, which some programs leave in the clipboard.
     const own = (emote ? text.slice(4) : text).replace(/[\ud800-\udfff]/gu, "\ufffd");
@@ -74,23 +90,22 @@ export function messageContent({ text, mentions, reply, thread, urgency, preview
         .filter(({ id }) => id !== ROOM)
         .map(({ id, from, to }) => ({ from, to, href: matrixToUrl(id) }));
     // In replies, older clients treat lines that begin with ">" as a quote, and omit them.
-    const { body, html } = formatMarkdown(own, links, !!reply && own.startsWith(">"));
-    return {
+    const { body, html } = formatMarkdown(own, links, !!context.reply && own.startsWith(">"));
+    const content = {
         msgtype: emote ? "m.emote" : "m.text",
         body,
         ...(html === null ? {} : { format: "org.matrix.custom.html", formatted_body: html }),
-        "m.mentions": mentionsContent(named, reply && reply.sender !== me ? [reply.sender] : []),
-        ...priorityContent(urgency),
+        "m.mentions": mentionsContent(named),
         // An empty list tells other clients not to create a preview themselves.
         ...(preview && linksIn(own).some((link) => link.text === preview.url)
             ? { [LINK_PREVIEWS]: preview.content ? [preview.content] : [] }
             : {}),
-        ...relationContent(reply, thread),
     };
+    return inContext(content, context);
 }
 
 /** The relation of a message: to a thread, to the message it replies to, or none. */
-export function relationContent(reply?: ReplyTo | null, thread?: ThreadPosition | null): Content {
+function relationContent(reply?: ReplyTo | null, thread?: ThreadPosition | null): Content {
     if (thread) {
         return {
             "m.relates_to": {
@@ -163,5 +178,5 @@ export function forwardContent(content: Content): Content {
         [OWN_FILES]: _files,
         ...rest
     } = content;
-    return { ...rest, "m.mentions": {} };
+    return { ...withoutSendingMarks(rest), "m.mentions": {} };
 }

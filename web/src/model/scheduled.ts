@@ -10,12 +10,15 @@ export interface DelayedEvent {
     type: string;
     content: Content;
     sendAt: number;
+    /** The Matrix error, if the server could not send it. */
+    error: Content | null;
 }
 
 /** Reads the server's list: only messages, not the events of calls. The next one comes first. */
 export function parseDelayedEvents(answer: unknown): DelayedEvent[] {
-    const { delayed_events: all } = (answer ?? {}) as { delayed_events?: unknown };
-    return (Array.isArray(all) ? all : [])
+    const { delayed_events: waiting, "io.alphorn.failed": failed } = (answer ?? {}) as Content;
+    return [waiting, failed]
+        .flatMap((list) => (Array.isArray(list) ? list : []))
         .flatMap((one: Record<string, unknown> | null) => {
             const { delay_id: id, room_id: roomId, type, state_key: stateKey, content } = one ?? {};
             const [since, delay] = [one?.scheduled_at ?? one?.running_since, one?.delay_ms ?? one?.delay];
@@ -28,7 +31,8 @@ export function parseDelayedEvents(answer: unknown): DelayedEvent[] {
                 typeof delay === "number" &&
                 typeof content === "object" &&
                 content !== null;
-            return valid ? [{ id, roomId, type, content: content as Content, sendAt: since + delay }] : [];
+            const error = typeof one?.error === "object" ? (one.error as Content | null) : null;
+            return valid ? [{ id, roomId, type, content: content as Content, sendAt: since + delay, error }] : [];
         })
         .sort((a, b) => a.sendAt - b.sendAt);
 }

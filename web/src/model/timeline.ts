@@ -3,6 +3,7 @@ import type { FileOwner } from "./fileOwner.ts";
 import type { Urgency } from "./compose.ts";
 import type { LinkPreview } from "./linkPreview.ts";
 import { hasMeaningfulMarkup, joinedLines, plainText } from "./plainText.ts";
+import type { SendingMarks } from "./sendingMarks.ts";
 import { sameDay } from "./time.ts";
 import { isAlertService } from "./names.ts";
 
@@ -129,6 +130,8 @@ export interface MessageItem {
     at: number;
     /** When it arrived from another server, if that was much later. */
     arrivedAt?: number;
+    /** Where and when it was written, if the sender's outbox says so. */
+    marks?: SendingMarks;
     content: MessageContent;
     edited: boolean;
     /** The latest edit that the server has. */

@@ -27,6 +27,7 @@ export const ERROR_MESSAGES: Record<FailureKind, TranslationKey> = {
     "too-many": "errors.tooMany",
     forbidden: "errors.forbidden",
     "closed-room": "errors.closedRoom",
+    "not-member": "errors.notMember",
     "server-not-allowed": "errors.serverNotAllowed",
     "server-unreachable": "errors.serverUnreachable",
     "server-refused": "errors.serverRefused",

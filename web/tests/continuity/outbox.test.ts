@@ -3,13 +3,7 @@ import { IDBFactory } from "fake-indexeddb";
 import { beforeEach, describe, expect, it } from "vitest";
 import { ServerClock } from "../../src/continuity/serverClock.ts";
 import { openSessionDatabase } from "../../src/continuity/sessionDatabase.ts";
-import {
-    type Content,
-    RetryLaterError,
-    RejectedError,
-    type Transport,
-    pendingEventId,
-} from "../../src/continuity/outbox/item.ts";
+import { type Content, RetryLaterError, RejectedError, type Transport } from "../../src/continuity/outbox/item.ts";
 import { Outbox } from "../../src/continuity/outbox/outbox.ts";
 import { OutboxRecords } from "../../src/continuity/outbox/records.ts";
 import { type Locks, Sender } from "../../src/continuity/outbox/sender.ts";
@@ -27,7 +21,6 @@ class SimServer implements Transport {
     loseAnswers = 0;
     refuse: ((content: Content) => RejectedError | RetryLaterError | null) | null = null;
     uploads = 0;
-    readonly redacted: string[] = [];
     /** How long each request takes. */
     delayMs = 1;
 
@@ -49,8 +42,10 @@ class SimServer implements Transport {
         return { ...item.content, url: `mxc://x/${await files[0]?.blob.text()}` };
     }
 
-    async redact(_room: string, eventId: string) {
-        this.redacted.push(eventId);
+    async recall({ txnId }: { txnId: string }) {
+        if (!this.up) throw new TypeError("no node answers");
+        const at = this.log.findIndex((one) => one.txnId === txnId);
+        return at < 0 ? null : `$${at}`;
     }
 }
 
@@ -177,19 +172,6 @@ describe("sending", () => {
         await until(() => server.log.length === 1);
         expect(Date.now() - began).toBeGreaterThanOrEqual(1_200);
     });
-
-    it("inserts the event id of a message that was pending itself", async () => {
-        const { outbox } = await tab();
-        const first = await outbox.add(text("!r", "question"));
-        const relation = { "m.in_reply_to": { event_id: pendingEventId(first.txnId) } };
-        await outbox.add({
-            roomId: "!r",
-            type: "m.room.message",
-            content: { body: "answer", "m.relates_to": relation },
-        });
-        await until(() => server.log.length === 2);
-        expect(server.log[1]?.content["m.relates_to"]).toEqual({ "m.in_reply_to": { event_id: "$0" } });
-    });
 });
 
 describe("unsent events", () => {
@@ -227,15 +209,14 @@ describe("unsent events", () => {
         expect(second.outbox.getSnapshot().items[0]?.eventId).toBe("$0");
     });
 
-    it("can be changed and withdrawn", async () => {
+    it("can be withdrawn", async () => {
         const { outbox } = await tab(false);
-        const one = await outbox.add(text("!r", "one"));
+        await outbox.add(text("!r", "one"));
         const two = await outbox.add(text("!r", "two"));
-        expect(await outbox.edit(one.txnId, { msgtype: "m.text", body: "better" })).toBe(true);
         expect(await outbox.discard(two.txnId)).toBe(true);
         const later = await tab();
         await until(() => later.outbox.getSnapshot().unsent === 0);
-        expect(bodies()).toEqual(["better"]);
+        expect(bodies()).toEqual(["one"]);
     });
 
     it("that were withdrawn after they may have been sent are redacted if they appear", async () => {
@@ -246,8 +227,32 @@ describe("unsent events", () => {
         expect(await outbox.discard(item.txnId)).toBe(true);
         expect(outbox.getSnapshot().unsent).toBe(0);
         outbox.confirmEcho("$0", item.txnId);
-        await until(() => server.redacted.length === 1);
-        expect(server.attempts).toHaveLength(1);
+        await until(() => server.log.length === 2);
+        expect(server.log[1]?.content).toEqual({ redacts: "$0" });
+        expect(server.attempts).toHaveLength(2);
+    });
+
+    it("that version 1.2 had sent or withdrawn lose their text when they are read", async () => {
+        const { outbox, database } = await tab(false);
+        for (const state of ["sent", "withdrawn"] as const) {
+            const { order } = await outbox.add(text("!r", "diagnosis"));
+            const { revision: _none, ...record } = (await database.get("outbox", order))!;
+            await database.put("outbox", { ...record, state });
+        }
+
+        const { records } = await tab(false);
+        expect((await records.all()).map(({ state, content }) => [state, content])).toEqual([
+            ["sent", {}],
+            ["withdrawn", {}],
+        ]);
+    });
+
+    it("include a held deletion, which the next page sends at once", async () => {
+        const deletion = { roomId: "!r", type: "m.room.redaction", content: { redacts: "$old" } };
+        await (await tab(false)).outbox.add({ ...deletion, holdMs: 3_600_000 });
+
+        await tab();
+        await until(() => server.log[0]?.content.redacts === "$old");
     });
 
     it("are stored encrypted", async () => {

@@ -5,6 +5,7 @@ import { CALL_NOTIFICATION } from "../../model/callDuration.ts";
 import { HISTORY_SHARED, recipientOf } from "../../model/keyRepair.ts";
 import { parseLinkPreviews, type LinkPreview } from "../../model/linkPreview.ts";
 import { cleanName, isGuest, localpart } from "../../model/names.ts";
+import { sendingMarksOf } from "../../model/sendingMarks.ts";
 import { isTelephone } from "../../model/telephones.ts";
 import { RESIDENCY } from "../../model/sites.ts";
 import type {
@@ -137,6 +138,7 @@ function messageOf(
         at: timeOf(event),
         arrivedAt: lateArrivalOf(event),
         content: withFileOwner(content, room.roomId, event, edit),
+        marks: sendingMarksOf(record(event.getOriginalContent()) ?? {}, timeOf(event)),
         edited: edit !== null,
         edit: edit ? { id: edit.getId() ?? "", at: timeOf(edit) } : undefined,
         encrypted: event.isEncrypted(),

@@ -1,34 +1,52 @@
-/** What is in the composer of each room and thread, stored encrypted on this device. */
-import type { ComposedPreview, Content, Mention, Urgency } from "../../model/compose.ts";
-import { logFailure } from "../../model/failureLog.ts";
+/**
+ * What is in the composer of each room and thread, stored encrypted on this device. Of a message that is answered or
+ * edited, a draft has the id, so that nothing of it remains here when it is corrected or deleted.
+ */
+import type { ComposedPreview, Mention, ReplyTo, Urgency } from "../../model/compose.ts";
+import { type Attachment, type Draft, type Edit, editableText, editOf } from "../../model/draft.ts";
+import { logged, logFailure } from "../../model/failureLog.ts";
 import { Store, WritableStore } from "../../model/store.ts";
 import type { MessageItem } from "../../model/timeline.ts";
+import type { MessageSource } from "../history/messageSource.ts";
 import type { Vault } from "../session/vault.ts";
+
+export type { Attachment };
 
 const TEXT = "draft/";
 const PARTS = "draft-parts/";
 const FILE = "draft-file/";
 
-export interface Attachment {
-    id: string;
-    file: File;
-    /** Sent unchanged: in full size, and with location, time and camera. */
-    keepMetadata: boolean;
-}
-
-/** `text` is the edited text, once it has been changed. `original` serves if a later page has not loaded the message. */
-export type ComposerRelation = { mode: "reply" | "edit"; item: MessageItem; text?: string; original?: Content } | null;
+type Messages = Pick<MessageSource, "watch" | "peek">;
 
 interface StoredParts {
-    relation?: ComposerRelation;
+    /** Version 1.2 stored a copy of the message. */
+    relation?: { mode: "reply" | "edit"; item: MessageItem; text?: string } | null;
+    reply?: ReplyTo | null;
+    edit?: Edit | null;
     urgency?: Urgency | null;
     preview?: ComposedPreview | null;
     mentions?: readonly Mention[];
     files?: { id: string; name: string; type: string; keepMetadata: boolean }[];
 }
 
+function withoutCopy({ relation, ...stored }: StoredParts): StoredParts {
+    if (!relation?.item.eventId) return stored;
+
+    const { mode, item, text } = relation;
+    const [eventId, original] = [relation.item.eventId, editableText(item)];
+    if (mode === "reply") return { ...stored, reply: { eventId, sender: item.sender.id } };
+    return { ...stored, edit: editOf(eventId, original, text ?? original) };
+}
+
+/** The message is deleted, expired or hidden, and not only missing while the device is offline. */
+export function isGone(messages: Messages, roomId: string, eventId: string): boolean {
+    const item = messages.peek(roomId, eventId);
+    return item === null || item?.content.type === "deleted";
+}
+
 const partsOf = (stored: StoredParts, files: readonly Attachment[]) => ({
-    relation: new WritableStore(stored.relation ?? null),
+    reply: new WritableStore(stored.reply ?? null),
+    edit: new WritableStore(stored.edit ?? null),
     urgency: new WritableStore(stored.urgency ?? null),
     preview: new WritableStore(stored.preview ?? null),
     mentions: new WritableStore(stored.mentions ?? []),
@@ -47,6 +65,9 @@ export class Drafts extends Store<ReadonlyMap<string, string>> {
     readonly #changed = new Set<string>();
     /** The key of the draft, by the id of each stored file. */
     readonly #storedFiles = new Map<string, string>();
+    /** Ends watching the message that a draft edits, by the key of the draft. */
+    readonly #editWatchers = new Map<string, { eventId: string; stop: () => void }>();
+    #messages: Messages | null = null;
     #queue: Promise<unknown> = Promise.resolve();
     #queued = 0;
     /** The number of messages that have left their composer, and are not in the outbox yet. */
@@ -69,10 +90,12 @@ export class Drafts extends Store<ReadonlyMap<string, string>> {
                 if (bytes) files.push({ id, file: new File([bytes], name, { type }), keepMetadata });
                 drafts.#storedFiles.set(id, key);
             }
-            drafts.#watch(key, partsOf(stored, files));
+            drafts.#watch(key, partsOf(withoutCopy(stored), files));
+            if (stored.relation) drafts.#changed.add(key);
         }
         for (const id of below(FILE)) if (!drafts.#storedFiles.has(id)) await vault.remove(FILE + id);
         drafts.set(texts);
+        await drafts.flush();
         return drafts;
     }
 
@@ -96,11 +119,64 @@ export class Drafts extends Store<ReadonlyMap<string, string>> {
         return this.#parts.get(key) ?? this.#watch(key, partsOf({}, []));
     }
 
+    read(key: string): Draft {
+        const { reply, urgency, preview, mentions, files } = this.of(key);
+        return {
+            text: this.get(key),
+            reply: reply.getSnapshot(),
+            urgency: urgency.getSnapshot(),
+            preview: preview.getSnapshot(),
+            mentions: mentions.getSnapshot(),
+            files: files.getSnapshot(),
+        };
+    }
+
+    /** Removes what is being sent. What the user has added or changed since it was read remains. */
+    remove(key: string, sent: Draft): void {
+        const [parts, now] = [this.of(key), this.read(key)];
+        const rest = now.text.startsWith(sent.text) ? now.text.slice(sent.text.length) : now.text;
+
+        this.put(key, rest);
+        if (rest === "") parts.mentions.set([]);
+        if (rest === "" || now.preview === sent.preview) parts.preview.set(null);
+        if (now.reply === sent.reply) parts.reply.set(null);
+        if (now.urgency === sent.urgency) parts.urgency.set(null);
+        parts.files.set(now.files.filter((file) => !sent.files.some(({ id }) => id === file.id)));
+    }
+
+    /** Returns a message to the composer, in front of what is there. */
+    restore(key: string, draft: Draft): void {
+        const [parts, now] = [this.of(key), this.read(key)];
+
+        this.put(key, [draft.text, now.text].filter(Boolean).join("\n"));
+        parts.mentions.set([...draft.mentions, ...now.mentions]);
+        parts.preview.set(draft.preview ?? now.preview);
+        // A reply for which nothing is written yet must not capture these words.
+        parts.reply.set(draft.reply ?? (now.text !== "" || now.files.length > 0 ? now.reply : null));
+        parts.urgency.set(draft.urgency ?? now.urgency);
+        parts.files.set([...draft.files, ...now.files]);
+        if (parts.edit.getSnapshot()?.text === undefined) parts.edit.set(null);
+    }
+
+    /** Returns an edit to the composer. */
+    restoreEdit(key: string, eventId: string, { text, mentions }: Draft): void {
+        const parts = this.of(key);
+
+        parts.mentions.set([...mentions, ...parts.mentions.getSnapshot()]);
+        parts.edit.set({ eventId, text, hasOwnWords: true });
+    }
+
+    /** Ends each edit whose message is deleted or expires, unless the user has typed something of their own. */
+    followMessages(messages: Messages): void {
+        this.#messages = messages;
+        for (const key of this.#parts.keys()) this.#followEdit(key);
+    }
+
     /** The drafts in which somebody has written or attached something. */
     written(): { key: string; text: string }[] {
         return [...new Set([...this.getSnapshot().keys(), ...this.#parts.keys()])].flatMap((key) => {
-            const { relation, files } = this.of(key);
-            const text = relation.getSnapshot()?.text || this.get(key).trim() || files.getSnapshot()[0]?.file.name;
+            const { edit, files } = this.of(key);
+            const text = edit.getSnapshot()?.text || this.get(key).trim() || files.getSnapshot()[0]?.file.name;
             return text ? [{ key, text }] : [];
         });
     }
@@ -124,8 +200,26 @@ export class Drafts extends Store<ReadonlyMap<string, string>> {
 
     #watch(key: string, parts: DraftParts): DraftParts {
         for (const part of Object.values(parts)) part.subscribe(() => this.#onChange(key));
+        parts.edit.subscribe(() => this.#followEdit(key));
         this.#parts.set(key, parts);
         return parts;
+    }
+
+    #followEdit(key: string): void {
+        const { edit } = this.of(key);
+        const eventId = edit.getSnapshot()?.eventId;
+        if (this.#editWatchers.get(key)?.eventId === eventId) return;
+
+        this.#editWatchers.get(key)?.stop();
+        this.#editWatchers.delete(key);
+        const [messages, roomId = ""] = [this.#messages, ...key.split(" ")];
+        if (!eventId || !messages) return;
+
+        const check = (): void => {
+            if (isGone(messages, roomId, eventId) && !edit.getSnapshot()?.hasOwnWords) edit.set(null);
+        };
+        this.#editWatchers.set(key, { eventId, stop: messages.watch(roomId, eventId).subscribe(check) });
+        check();
     }
 
     #onChange(key: string): void {
@@ -154,7 +248,8 @@ export class Drafts extends Store<ReadonlyMap<string, string>> {
         const [text, parts] = [this.get(key), this.of(key)];
         const files = parts.files.getSnapshot();
         const stored: StoredParts = {
-            relation: parts.relation.getSnapshot(),
+            reply: parts.reply.getSnapshot(),
+            edit: parts.edit.getSnapshot(),
             urgency: parts.urgency.getSnapshot(),
             preview: parts.preview.getSnapshot(),
             mentions: parts.mentions.getSnapshot(),
@@ -162,7 +257,9 @@ export class Drafts extends Store<ReadonlyMap<string, string>> {
         };
         await (text ? vault.put(TEXT + key, text) : vault.remove(TEXT + key));
         for (const { id, file } of files) {
-            if (!this.#storedFiles.has(id)) await vault.putBytes(FILE + id, await file.arrayBuffer());
+            // A file that was changed after it was attached cannot be read. Sending it says so.
+            const bytes = this.#storedFiles.has(id) ? null : await file.arrayBuffer().catch(logged("drafts", null));
+            if (bytes) await vault.putBytes(FILE + id, bytes);
             this.#storedFiles.set(id, key);
         }
         await (Object.values(stored).flat().some(Boolean) ? vault.put(PARTS + key, stored) : vault.remove(PARTS + key));

@@ -1,26 +1,26 @@
 /** Actions on messages: react, edit, delete, pin, forward. Everything is sent through the outbox. */
 import type { MatrixClient, MatrixEvent } from "matrix-js-sdk";
 import {
-    type ComposedPreview,
     editContent,
     forwardContent,
+    inContext,
     messageContent,
     reactionContent,
     type Content,
     type Mention,
-    type ReplyTo,
     type ThreadPosition,
-    type Urgency,
+    type MessageInput,
 } from "../../model/compose.ts";
+import type { Draft, Place } from "../../model/draft.ts";
 import { fileAddresses } from "../../model/fileAddresses.ts";
 import { jsonBytes, CONTENT_BYTES_MAX, splitText } from "../../model/splitText.ts";
 import type { MessageItem, Person, Reaction } from "../../model/timeline.ts";
-import { WritableStore } from "../../model/store.ts";
 import { cleanName, localpart } from "../../model/names.ts";
 import { personOf } from "../events/eventToItem.ts";
 import { toFailure } from "../failures.ts";
 import type { MessageFiles } from "../media/messageFiles.ts";
-import { type AttachedFile, COPIED_FILES } from "../../continuity/outbox/item.ts";
+import { COPIED_FILES, DELETION, type NewEvent } from "../../continuity/outbox/item.ts";
+import { logged } from "../../model/failureLog.ts";
 import type { SessionOutbox } from "./outbox.ts";
 import type { Keyring } from "../keyring/keyring.ts";
 import { readerships } from "../timeline/readReceipts.ts";
@@ -29,14 +29,14 @@ import type { Histories } from "../history/histories.ts";
 import type { MessageSource } from "../history/messageSource.ts";
 import { foldCase, spellingsOf, startPatternOf } from "../../model/folding.ts";
 
-export interface MessageDraft {
-    text: string;
-    mentions: readonly Mention[];
-    reply?: ReplyTo | null;
-    thread?: string | null;
-    urgency?: Urgency | null;
-    preview?: ComposedPreview | null;
+/** A message of any kind, without its reply, thread and urgency. */
+export interface Outgoing {
+    type: string;
+    content: Content;
+    file?: { name: string; blob: Blob; thumbnail: Blob | null };
 }
+
+type Text = Pick<MessageInput, "text" | "mentions" | "reply" | "preview">;
 
 /** What this user may do with a message. */
 export interface MessagePermissions {
@@ -48,8 +48,6 @@ export interface MessagePermissions {
 }
 
 export class Messages {
-    /** Messages that were deleted on this page, while the deletion can still be undone. */
-    readonly pendingDeletions = new WritableStore<ReadonlySet<string>>(new Set());
     readonly memberNames = new MemberNames();
 
     constructor(
@@ -61,18 +59,34 @@ export class Messages {
         private readonly source: MessageSource,
     ) {}
 
-    async sendText(roomId: string, draft: MessageDraft): Promise<void> {
-        for (const content of this.textContents(roomId, draft)) await this.send(roomId, "m.room.message", content);
+    /** Sends a text that comes from no composer. */
+    async sendText(roomId: string, text: Text): Promise<void> {
+        for (const content of this.textContents(text)) await this.send(roomId, "m.room.message", content);
     }
 
     /** The messages for a text: several if it is too long for one. */
-    textContents(roomId: string, { text, mentions, reply, thread, urgency, preview }: MessageDraft): Content[] {
-        const place = thread ? this.#threadPosition(roomId, thread) : null;
+    textContents({ text, mentions, reply, preview }: Text): Content[] {
         const [first = "", ...others] = this.splitText(text, mentions);
         return [
-            messageContent({ text: first, mentions, reply, thread: place, urgency, preview, me: this.#me }),
-            ...others.map((part) => messageContent({ text: part, mentions, thread: place, me: this.#me })),
+            messageContent({ text: first, mentions, reply, preview, me: this.#me }),
+            ...others.map((part) => messageContent({ text: part, mentions, me: this.#me })),
         ];
+    }
+
+    /** Stores a message of a composer in the outbox. Its file is uploaded first. */
+    async post(
+        { roomId, threadId }: Place,
+        { type, content, file }: Outgoing,
+        { reply, urgency }: Pick<Draft, "reply" | "urgency">,
+        times: Pick<NewEvent, "createdAt" | "sendAt">,
+    ): Promise<void> {
+        const thread = threadId ? this.#threadPosition(roomId, threadId) : null;
+        const attachments = file ? [{ part: "file", name: file.name, blob: file.blob }] : [];
+        if (file?.thumbnail) attachments.push({ part: "thumbnail", name: file.name, blob: file.thumbnail });
+
+        const whole = inContext(content, { reply, thread, urgency, me: this.#me });
+        const txnId = await this.outbox.submit(roomId, type, whole, { ...times, attachments });
+        if (file) this.files.addOwn(txnId, file.blob, file.thumbnail);
     }
 
     /** The parts into which a text is split. */
@@ -90,23 +104,12 @@ export class Messages {
         const needsCopies = isEncrypted && type === "m.room.message" && fileAddresses(content).length > 0;
         const parts = needsCopies ? [{ part: COPIED_FILES, name: "", blob: new Blob() }] : [];
 
-        return this.outbox.submit(roomId, type, content, parts);
+        return this.outbox.submit(roomId, type, content, { attachments: parts });
     }
 
-    /** Sends a message with a file. The file is uploaded first. */
-    async sendFile(
-        roomId: string,
-        content: Content,
-        file: { name: string; blob: Blob; thumbnail: Blob | null },
-    ): Promise<void> {
-        const parts: AttachedFile[] = [{ part: "file", name: file.name, blob: file.blob }];
-        if (file.thumbnail) parts.push({ part: "thumbnail", name: file.name, blob: file.thumbnail });
-        const txnId = await this.outbox.submit(roomId, "m.room.message", content, parts);
-        this.files.addOwn(txnId, file.blob, file.thumbnail);
-    }
-
-    threadPosition(roomId: string, thread: string | null): ThreadPosition | null {
-        return thread ? this.#threadPosition(roomId, thread) : null;
+    /** The thread that contains a message, if that is loaded. */
+    threadOf(roomId: string, eventId: string): string | null {
+        return this.histories.of(roomId)?.held.find(eventId)?.root ?? null;
     }
 
     /**
@@ -118,9 +121,8 @@ export class Messages {
         item: MessageItem,
         text: string,
         mentions: readonly Mention[],
-        original?: Content,
     ): "long" | "not-found" | Promise<string> {
-        const old = this.contentOf(roomId, item) ?? original ?? {};
+        const old = this.#contentOf(roomId, item) ?? {};
         // Without its original content, a file message would become a text message.
         if (!old.msgtype && item.content.type !== "text") return "not-found";
         const answered = this.#find(roomId, item.replyTo)?.getSender();
@@ -130,46 +132,25 @@ export class Messages {
         return this.send(roomId, "m.room.message", edit);
     }
 
-    /** Undefined until the message is loaded and decrypted. */
-    contentOf(roomId: string, item: MessageItem): Content | undefined {
-        const event = this.source.presentEvent(roomId, item.eventId ?? "");
-        return event?.type === "m.room.message" ? event.content : undefined;
-    }
-
     /** Adds a reaction, or removes the user's own. */
     react(roomId: string, item: MessageItem, key: string): void {
         const mine = item.reactions.find((one) => one.key === key)?.mine ?? null;
-        if (mine?.startsWith("~")) void this.outbox.discard(mine.slice(1));
+        if (mine?.startsWith("~")) void this.#takeBackReaction(roomId, mine.slice(1)).catch(logged("messages"));
         else if (mine) void this.redact(roomId, mine);
         else if (item.eventId) void this.send(roomId, "m.reaction", reactionContent(item.eventId, key));
     }
 
-    redact(roomId: string, eventId: string): Promise<string> {
-        return this.send(roomId, "m.room.redaction", { redacts: eventId });
+    /** A reaction that the server has confirmed, and no sync has brought yet, can only be deleted. */
+    async #takeBackReaction(roomId: string, txnId: string): Promise<void> {
+        if (await this.outbox.discard(txnId)) return;
+
+        const eventId = this.outbox.getSnapshot().find((one) => one.txnId === txnId)?.eventId;
+        if (eventId) await this.redact(roomId, eventId);
     }
 
-    /** Deletes a message after a delay. Call the returned function to undo it. */
-    redactAfter(roomId: string, eventId: string, afterMs: number): () => void {
-        const change = (add: boolean): void => {
-            const ids = new Set(this.pendingDeletions.getSnapshot());
-            if (add) ids.add(eventId);
-            else ids.delete(eventId);
-            this.pendingDeletions.set(ids);
-        };
-        const go = (): void => {
-            clearTimeout(timer);
-            removeEventListener("pagehide", go);
-            // The message stays hidden until the outbox has stored the deletion.
-            void this.redact(roomId, eventId).finally(() => change(false));
-        };
-        const timer = setTimeout(go, afterMs);
-        addEventListener("pagehide", go);
-        change(true);
-        return () => {
-            clearTimeout(timer);
-            removeEventListener("pagehide", go);
-            change(false);
-        };
+    /** Stores a deletion. Discarding its transaction id within `holdMs` undoes it. */
+    redact(roomId: string, eventId: string, holdMs = 0): Promise<string> {
+        return this.outbox.submit(roomId, DELETION, { redacts: eventId }, { holdMs });
     }
 
     permissions(roomId: string, item: MessageItem): MessagePermissions {
@@ -286,6 +267,12 @@ export class Messages {
 
     #find(roomId: string, eventId: string | null): MatrixEvent | undefined {
         return eventId ? this.histories.find(roomId, eventId) : undefined;
+    }
+
+    /** Undefined until the message is loaded and decrypted. */
+    #contentOf(roomId: string, item: MessageItem): Content | undefined {
+        const event = this.source.presentEvent(roomId, item.eventId ?? "");
+        return event?.type === "m.room.message" ? event.content : undefined;
     }
 
     #threadPosition(roomId: string, root: string): ThreadPosition {

@@ -5,18 +5,22 @@
 import type { MatrixClient } from "matrix-js-sdk";
 import type { Continuity, SessionContinuity } from "../../continuity/continuity.ts";
 import {
-    type AttachedFile,
-    type Content,
+    DELETION,
+    isOpenDeletion,
+    type NewEvent,
     type OutboxItem,
     RejectedError,
     RetryLaterError,
     type Transport,
 } from "../../continuity/outbox/item.ts";
+import { wordsOf } from "../../model/draft.ts";
+import type { MessageChange } from "../../model/messageChange.ts";
 import { Store } from "../../model/store.ts";
-import { failureOf, isRefusal, toFailure } from "../failures.ts";
+import { Failure, failureOf, isRefusal, toFailure } from "../failures.ts";
 import type { Session } from "../session/session.ts";
 import { windowKey } from "../session/windowKey.ts";
 import { replaceUploads } from "../sdk/internals.ts";
+import { sendDeletionsWhenClosing } from "./closingPage.ts";
 
 export interface PendingEvent extends Omit<OutboxItem, "state" | "refusal"> {
     /** "waiting": no node accepts it now, or sending takes long. */
@@ -28,10 +32,14 @@ export interface PendingEvent extends Omit<OutboxItem, "state" | "refusal"> {
 /** An attempt that takes longer is shown as waiting, whatever the connection status is. */
 const SHOWN_AS_WAITING_AFTER_MS = 10_000;
 
+/** Signing out waits this long for deletions. */
+const DELETIONS_WAIT_MS = 10_000;
+
 export class SessionOutbox extends Store<readonly PendingEvent[]> {
     readonly #continuity: Continuity;
     readonly #stored: SessionContinuity;
     readonly #session: Session;
+    readonly #stopped = new AbortController();
 
     private constructor(continuity: Continuity, stored: SessionContinuity, session: Session) {
         super([]);
@@ -56,21 +64,63 @@ export class SessionOutbox extends Store<readonly PendingEvent[]> {
     async submit(
         roomId: string,
         type: string,
-        content: Content,
-        attachments: readonly AttachedFile[] = [],
+        content: NewEvent["content"],
+        options: Omit<NewEvent, "roomId" | "type" | "content"> = {},
     ): Promise<string> {
-        return (await this.#stored.outbox.add({ roomId, type, content, attachments })).txnId;
+        return (await this.#stored.outbox.add({ roomId, type, content, ...options })).txnId;
     }
 
     /** Sends a refused event again. */
-    retry(txnId: string): void {
-        void this.#stored.outbox.retry(txnId);
+    retry(txnId: string): Promise<boolean> {
+        return this.#stored.outbox.retry(txnId);
     }
 
-    /** Does not send the event, and returns it; null if it has been sent. */
-    async discard(txnId: string): Promise<PendingEvent | null> {
-        const item = this.getSnapshot().find((one) => one.txnId === txnId) ?? null;
-        return (await this.#stored.outbox.discard(txnId)) ? item : null;
+    /** Takes an event back. Returns false if it is too late. */
+    discard(txnId: string): Promise<boolean> {
+        return this.#stored.outbox.discard(txnId);
+    }
+
+    /** The files of an event, without their previews. Throws if they have been uploaded in the meantime. */
+    async files(txnId: string): Promise<File[]> {
+        const item = this.#stored.outbox.getSnapshot().items.find((one) => one.txnId === txnId);
+        const parts = item ? await this.#stored.outbox.files(item) : [];
+        const files = parts.filter(({ part }) => part === "file");
+        if (files.length === 0) throw new Failure("not-found");
+
+        return files.map(({ name, blob }) => new File([blob], name, { type: blob.type }));
+    }
+
+    /** What only this device has. A message that was taken back counts until it is certain that nobody can read it. */
+    unsent(): { key: string; text: string; isOnItsWay: boolean; isDeletion: boolean }[] {
+        return this.#stored.outbox
+            .getSnapshot()
+            .items.filter((item) => (item.state === "withdrawn" ? isOpenDeletion(item) : item.state !== "sent"))
+            .map(({ roomId, type, content, state }) => ({
+                key: roomId,
+                text: wordsOf(content) || "…",
+                isOnItsWay: state !== "refused",
+                isDeletion: type === DELETION || state === "withdrawn",
+            }));
+    }
+
+    get hasOpenDeletions(): boolean {
+        return this.#stored.outbox.getSnapshot().items.some(isOpenDeletion);
+    }
+
+    /** Sends the deletions at once. Resolves when they are done, or when the server cannot take them. */
+    async sendDeletions(): Promise<void> {
+        await this.#stored.hurryDeletions();
+
+        await new Promise<void>((resolve) => {
+            const end = (): void => {
+                unsubscribe();
+                clearTimeout(timer);
+                resolve();
+            };
+            const check = (): void => void ((!this.hasOpenDeletions || this.#isAway()) && end());
+            const [unsubscribe, timer] = [this.subscribe(check), setTimeout(end, DELETIONS_WAIT_MS)];
+            check();
+        });
     }
 
     /** The event is in the timeline: its item is no longer needed. */
@@ -78,22 +128,36 @@ export class SessionOutbox extends Store<readonly PendingEvent[]> {
         this.#stored.outbox.confirmEcho(eventId, txnId);
     }
 
+    /** A sent event whose echo was missed is shown from here, which must not outlast its correction or deletion. */
+    forgetSent(change: MessageChange): void {
+        const isOutdated = ({ eventId, createdAt }: PendingEvent): boolean => {
+            if (change.kind === "expired") return createdAt < change.before;
+            return change.kind === "missed" || eventId === change.eventId;
+        };
+
+        for (const one of this.getSnapshot())
+            if (one.eventId && one.roomId === change.roomId && isOutdated(one))
+                this.confirmEcho(one.eventId, one.txnId);
+    }
+
     start(send: Transport["send"], client: MatrixClient): void {
         const uploads = () => import("../media/uploads.ts");
+        const scheduled = async () => (await import("./scheduledMessages.ts")).scheduledMessagesOf(client);
+        sendDeletionsWhenClosing(client, this.#continuity, this.#stored, this.#stopped.signal);
         replaceUploads(client, async (blob, roomId) =>
             (await uploads()).fileUploader(client, this.#continuity, roomId)(blob),
         );
         this.#stored.startSending({
-            send: (item) => withOutboxError(() => send(item)),
+            send: (item, signal) =>
+                withOutboxError(async () => (item.sendAt ? (await scheduled()).schedule(item) : send(item, signal))),
             upload: (...given) =>
                 withOutboxError(async () => (await uploads()).attachmentUploader(client, this.#continuity)(...given)),
-            redact: async (roomId, eventId, txnId) => {
-                await send({ roomId, txnId, type: "m.room.redaction", content: { redacts: eventId } });
-            },
+            recall: (item) => withOutboxError(async () => (await import("./recall.ts")).recall(client, item)),
         });
     }
 
     stop(): void {
+        this.#stopped.abort();
         this.#stored.stopSending();
     }
 
@@ -106,9 +170,13 @@ export class SessionOutbox extends Store<readonly PendingEvent[]> {
         await this.#continuity.deleteSession(this.#session.userId, this.#session.deviceId);
     }
 
-    #update(): void {
+    #isAway(): boolean {
         const { state } = this.#continuity.status.getSnapshot();
-        const away = state === "offline" || state === "paused" || state === "site";
+        return state === "offline" || state === "paused" || state === "site";
+    }
+
+    #update(): void {
+        const away = this.#isAway();
         const now = this.#continuity.clock.now();
         const items = this.#stored.outbox.getSnapshot().items.filter((item) => item.state !== "withdrawn");
         this.set(items.map((item) => toPendingEvent(item, away, now)));
@@ -116,7 +184,8 @@ export class SessionOutbox extends Store<readonly PendingEvent[]> {
 }
 
 function toPendingEvent(item: OutboxItem, away: boolean, now: number): PendingEvent {
-    const late = item.state === "waiting" && item.tried && now - item.createdAt > SHOWN_AS_WAITING_AFTER_MS;
+    // It stays so during further attempts, so that its buttons do not come and go.
+    const late = item.hasFailed && !item.progress && now - item.createdAt > SHOWN_AS_WAITING_AFTER_MS;
     const state = item.state === "sent" || item.state === "refused" ? item.state : away || late ? "waiting" : "sending";
     return { ...item, state, refusal: item.refusal?.errcode ?? null };
 }

@@ -1,95 +1,123 @@
 /**
- * Messages that the server sends later (MSC4140), even if this device is off. They are encrypted when they are
- * scheduled, for those who are in the room then.
+ * Messages that the server sends later (MSC4140), even if this device is off. They reach the server through the outbox,
+ * and are encrypted for those who are in the room then.
  */
-import { MatrixEvent, type MatrixClient } from "matrix-js-sdk";
+import { type MatrixClient, MatrixEvent } from "matrix-js-sdk";
+import type { Transport } from "../../continuity/outbox/item.ts";
 import type { Content } from "../../model/compose.ts";
-import { parseDelayedEvents, type DelayedEvent } from "../../model/scheduled.ts";
+import { logged } from "../../model/failureLog.ts";
+import { type DelayedEvent, parseDelayedEvents } from "../../model/scheduled.ts";
+import { OUTBOX_ID } from "../../model/sendingMarks.ts";
 import { Store } from "../../model/store.ts";
-import type { AlphornClient } from "../client.ts";
-import { Failure, toFailure } from "../failures.ts";
+import { type FailureKind, toFailure } from "../failures.ts";
 import { apiPath, request } from "../request.ts";
 import { serverNow } from "../serverTime.ts";
-import { encryptedIfRequired } from "./sendEvent.ts";
-import { logged } from "../../model/failureLog.ts";
+import { encryptedIfRequired, joinedRoom } from "./sendEvent.ts";
 
 export interface ScheduledMessage {
     id: string;
     roomId: string;
     sendAt: number;
     /** Null if this device does not have the key. */
-    text: string | null;
+    content: Content | null;
+    /** Why the server could not send it. */
+    refusal: FailureKind | null;
 }
 
 const PREFIX = "/_matrix/client/unstable/org.matrix.msc4140";
 /** Another device may have scheduled a message. */
 const STALE_MS = 60_000;
-/** The parts of a long text are sent in this order. */
-const PART_INTERVAL_MS = 1_000;
 /** The server needs a moment to send a message whose time has come. */
 const SENT_AFTER_MS = 1_500;
 const TIMER_MAX_MS = 3_600_000;
 
-/** Null if the server cannot schedule messages, or has not answered yet. */
-export class ScheduledMessages extends Store<readonly ScheduledMessage[] | null> {
+/** What the server has: messages that wait for their time, and those that it could not send. */
+export class ScheduledMessages extends Store<readonly ScheduledMessage[]> {
     #loadedAt = -Infinity;
     #timer: ReturnType<typeof setTimeout> | undefined;
+    /** Counts loads and changes, so that a slow response does not bring an older list back. */
+    #version = 0;
 
     constructor(private readonly client: MatrixClient) {
-        super(null);
+        super([]);
     }
 
-    protected override onFirstSubscribe(): void {
-        if (performance.now() - this.#loadedAt > STALE_MS) void this.#load();
+    /** Loads the list, unless it is recent. */
+    refresh(): void {
+        if (performance.now() - this.#loadedAt > STALE_MS) void this.#reload();
     }
 
-    async schedule(roomId: string, contents: readonly Content[], sendAt: number): Promise<void> {
-        const room = this.client.getRoom(roomId);
-        if (!room) throw new Failure("not-found");
-        for (const [index, content] of contents.entries()) {
-            const txnId = this.client.makeTxnId();
-            const event = await encryptedIfRequired(this.client, room, { type: "m.room.message", content, txnId });
-            const path = apiPath`/rooms/${roomId}/delayed_event/${event.getWireType()}/${txnId}`;
-            const delay = Math.max(1, Math.round(sendAt - serverNow())) + index * PART_INTERVAL_MS;
-            await this.#request("PUT", path, { delay_ms: delay, content: event.getWireContent() });
-        }
+    /** For the outbox. A message whose time has passed is sent at once. */
+    readonly schedule: Transport["send"] = async ({ roomId, type, content, txnId, sendAt = 0 }) => {
+        const event = await encryptedIfRequired(this.client, joinedRoom(this.client, roomId), { type, content, txnId });
+        const path = apiPath`/rooms/${roomId}/delayed_event/${event.getWireType()}/${txnId}`;
+        const body = { delay_ms: Math.max(1, Math.round(sendAt - serverNow())), content: event.getWireContent() };
+        const { delay_id } = await request<{ delay_id: string }>(this.client, "PUT", path, body, undefined, PREFIX);
+
+        // The list takes over from the outbox, so the message has to be in it first.
         await this.#load();
+        return delay_id;
+    };
+
+    /** For the outbox: cancels the message that an attempt has scheduled. Returns false if there is none any more. */
+    async withdraw(txnId: string): Promise<boolean> {
+        const found = (await this.#load()).find(({ content }) => content?.[OUTBOX_ID] === txnId);
+
+        return found !== undefined && this.cancel(found.id);
     }
 
     async sendNow(id: string): Promise<void> {
         await this.#end(id, "send");
     }
 
-    async cancel(id: string): Promise<void> {
-        await this.#end(id, "cancel");
+    /** Also dismisses a message that could not be sent. Returns false if it is too late. */
+    cancel(id: string): Promise<boolean> {
+        return this.#end(id, "cancel").then(
+            () => true,
+            (error: unknown) => (toFailure(error).kind === "not-found" ? false : Promise.reject(error)),
+        );
     }
 
     async #end(id: string, action: "send" | "cancel"): Promise<void> {
-        await this.#request("POST", apiPath`/delayed_events/${id}/${action}`, {});
-        this.set(this.getSnapshot()?.filter((one) => one.id !== id) ?? null);
-    }
-
-    async #load(): Promise<void> {
-        this.#loadedAt = performance.now();
         try {
-            const events = parseDelayedEvents(await this.#request("GET", "/delayed_events"));
-            this.set(await Promise.all(events.map((event) => this.#decrypt(event))));
-            this.#reloadAfter(events[0]?.sendAt);
+            await request(this.client, "POST", apiPath`/delayed_events/${id}/${action}`, {}, undefined, PREFIX);
         } catch (error) {
-            // The known list remains. Servers that cannot schedule messages are not asked again.
-            const { kind } = toFailure(error);
-            if (kind !== "offline" && kind !== "too-many") this.#loadedAt = Infinity;
+            void this.#reload();
+            throw error;
         }
+
+        this.#version += 1;
+        this.set(this.getSnapshot().filter((one) => one.id !== id));
     }
 
-    #reloadAfter(sendAt: number | undefined): void {
+    /** After a failure, the known list remains. Servers that cannot schedule messages are not asked again. */
+    async #reload(): Promise<void> {
+        await this.#load().catch((error: unknown) => {
+            const { kind } = toFailure(error);
+            if (kind === "offline" || kind === "too-many") this.#reloadIn(STALE_MS);
+            else if (this.getSnapshot().length === 0) this.#loadedAt = Infinity;
+        });
+    }
+
+    async #load(): Promise<readonly ScheduledMessage[]> {
+        const version = ++this.#version;
+        this.#loadedAt = performance.now();
+
+        const answer = await request(this.client, "GET", "/delayed_events", undefined, undefined, PREFIX);
+        const messages = await Promise.all(parseDelayedEvents(answer).map((event) => this.#decrypt(event)));
+        if (version === this.#version) this.set(messages);
+
+        const next = messages.find(({ refusal }) => refusal === null);
+        if (next) this.#reloadIn(Math.max(0, next.sendAt - serverNow()) + SENT_AFTER_MS);
+        return messages;
+    }
+
+    #reloadIn(ms: number): void {
         clearTimeout(this.#timer);
-        if (sendAt === undefined) return;
-        const wait = Math.max(0, sendAt - serverNow()) + SENT_AFTER_MS;
-        this.#timer = setTimeout(() => void this.#load(), Math.min(wait, TIMER_MAX_MS));
+        this.#timer = setTimeout(() => void this.#reload(), Math.min(ms, TIMER_MAX_MS));
     }
 
-    async #decrypt({ id, roomId, type, content, sendAt }: DelayedEvent): Promise<ScheduledMessage> {
+    async #decrypt({ id, roomId, type, content, sendAt, error }: DelayedEvent): Promise<ScheduledMessage> {
         const event = new MatrixEvent({
             type,
             content,
@@ -99,22 +127,21 @@ export class ScheduledMessages extends Store<readonly ScheduledMessage[] | null>
             origin_server_ts: sendAt,
         });
         await this.client.decryptEventIfNeeded(event).catch(logged("scheduledMessages"));
-        const { body } = event.getContent();
-        const text = typeof body === "string" && !event.isDecryptionFailure() ? body : null;
-        return { id, roomId, sendAt, text };
-    }
 
-    #request(method: "GET" | "PUT" | "POST", path: string, body?: unknown): Promise<unknown> {
-        return request(this.client, method, path, body, undefined, PREFIX);
+        const isReadable = typeof event.getContent().body === "string" && !event.isDecryptionFailure();
+        const refusal = error && toFailure({ errcode: error.errcode, data: error }).kind;
+        // The relation of an encrypted message is outside its ciphertext.
+        const relation = content["m.relates_to"] ? { "m.relates_to": content["m.relates_to"] } : {};
+        return { id, roomId, sendAt, content: isReadable ? { ...event.getContent(), ...relation } : null, refusal };
     }
 }
 
-const instances = new WeakMap<AlphornClient, ScheduledMessages>();
+const instances = new WeakMap<MatrixClient, ScheduledMessages>();
 
-export function scheduledMessagesOf(client: AlphornClient): ScheduledMessages {
+export function scheduledMessagesOf(client: MatrixClient): ScheduledMessages {
     let scheduled = instances.get(client);
     if (!scheduled) {
-        scheduled = new ScheduledMessages(client.sdk);
+        scheduled = new ScheduledMessages(client);
         instances.set(client, scheduled);
     }
     return scheduled;

@@ -15,24 +15,31 @@ import { isEncryptedIn } from "./sendRights.ts";
 /** A slow key backup must not hold a message up for longer. */
 const BACKUP_WAIT_MS = 2_000;
 
+/** Throws if the user is not in the room, or if that is not known yet. */
+export function joinedRoom(client: MatrixClient, roomId: string): Room {
+    const room = client.getRoom(roomId);
+    if (room?.getMyMembership() === "join") return room;
+
+    // Until the first sync response, a room may be missing, or have an older state from the store.
+    const current = client.isInitialSyncComplete() && !client.getSyncStateData()?.fromCache;
+    throw new Failure(current ? "not-member" : "offline");
+}
+
 /** `unlockingTried`: a message that leaves before the sign-in has unlocked this device would lack its signature. */
 export function eventSender(client: MatrixClient, unlockingTried?: () => Promise<void>): Transport["send"] {
-    return async ({ roomId, txnId, type, content }) => {
-        const room = client.getRoom(roomId);
-        if (room?.getMyMembership() !== "join") {
-            // Until the first sync response, a room may be missing, or have an older state from the store.
-            const current = client.isInitialSyncComplete() && !client.getSyncStateData()?.fromCache;
-            throw new Failure(current ? "forbidden" : "offline");
-        }
+    return async ({ roomId, txnId, type, content }, abortSignal) => {
+        const room = joinedRoom(client, roomId);
         if (type === "m.room.redaction") return redact(client, roomId, txnId, content);
         if (isEncryptedIn(room, type)) await unlockingTried?.();
         const event = await encryptedIfRequired(client, room, { type, content, txnId });
+        abortSignal?.throwIfAborted();
         const segments = [roomId, "send", event.getWireType(), txnId].map(encodeURIComponent);
         const answer = await client.http.authedRequest<{ event_id: string }>(
             Method.Put,
             `/rooms/${segments.join("/")}`,
             undefined,
             event.getWireContent(),
+            { abortSignal },
         );
         return answer.event_id;
     };

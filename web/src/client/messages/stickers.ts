@@ -8,9 +8,7 @@ import {
     type PackImage,
     packContent,
     parseImagePack,
-    stickerContent,
 } from "../../model/imagePacks.ts";
-import { relationContent, type ReplyTo } from "../../model/compose.ts";
 import { cleanName, localpart } from "../../model/names.ts";
 import type { AlphornClient } from "../client.ts";
 import { Failure } from "../failures.ts";
@@ -50,16 +48,6 @@ export function packsFor(client: AlphornClient, roomId: string): ImagePack[] {
         ...[roomId, ...spaces.map((space) => space.id)].flatMap((id) => packsIn(client.sdk, id)),
     ];
     return [...new Map(all.map((pack) => [`${pack.roomId} ${pack.key}`, pack])).values()];
-}
-
-export async function sendSticker(
-    client: AlphornClient,
-    { roomId, threadId }: { roomId: string; threadId: string | null },
-    image: PackImage,
-    reply: ReplyTo | null,
-): Promise<void> {
-    const relation = relationContent(reply, client.messages.threadPosition(roomId, threadId));
-    await client.messages.send(roomId, "m.sticker", { ...stickerContent(image), ...relation });
 }
 
 /** Uploads the picture of a sticker. Stickers are not encrypted, because a pack can be used in many rooms. */

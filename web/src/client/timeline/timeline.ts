@@ -127,9 +127,7 @@ export class Timeline extends Store<TimelineView> {
             parts.histories.onChange((changed, change) => {
                 if (changed === roomId) change === "crowd" ? this.#scheduleCrowdUpdate() : this.#scheduleUpdate();
             }),
-            ...[parts.outbox, parts.pendingDeletions, parts.reports].map((store) =>
-                store.subscribe(this.#scheduleUpdate),
-            ),
+            ...[parts.outbox, parts.reports].map((store) => store.subscribe(this.#scheduleUpdate)),
         ];
         this.#update();
     }

@@ -4,7 +4,7 @@ import { callDurations } from "../../model/callDuration.ts";
 import { urgencyOf } from "../../model/compose.ts";
 import { MAIN } from "../../model/history/unread.ts";
 import { mentionedIds } from "../../model/mentions.ts";
-import type { Readable } from "../../model/store.ts";
+import { isConversation, relationsOf } from "../../model/sendingMarks.ts";
 import { reuseIfEqual, type MessageItem, type ThreadSummary, type TimelineItem } from "../../model/timeline.ts";
 import type { HeldEvent } from "../history/heldEvent.ts";
 import type { RoomHistory } from "../history/roomHistory.ts";
@@ -12,7 +12,7 @@ import type { Unread } from "../history/unread.ts";
 import type { PendingEvent, SessionOutbox } from "../messages/outbox.ts";
 import { contentOfType, eventToItem, messageContent, personOf, withPendingChanges } from "../events/eventToItem.ts";
 import { isMinor } from "../events/latestEvents.ts";
-import { pendingChangesIn, relationOf, type PendingChanges } from "../events/pendingChanges.ts";
+import { pendingChangesIn, type PendingChanges } from "../events/pendingChanges.ts";
 import { readerships, type MissingKeyReports, type Readership } from "./readReceipts.ts";
 import { threadSummary } from "./threadSummary.ts";
 
@@ -21,7 +21,6 @@ const STABLE_ITEMS_MAX = 3_000;
 export interface ItemParts {
     unread: Unread;
     outbox: SessionOutbox;
-    pendingDeletions: Readable<ReadonlySet<string>>;
     reports: MissingKeyReports;
 }
 
@@ -107,8 +106,7 @@ export class TimelineItems {
         const id = item.eventId ?? "";
         // The replies to a deleted message remain.
         if (item.content.type === "deleted") return this.#stable({ ...item, thread });
-        if (pending.redacted.has(id) || this.parts.pendingDeletions.getSnapshot().has(id))
-            return { ...item, content: { type: "deleted", by: null }, reactions: [], thread };
+        if (pending.redacted.has(id)) return { ...item, content: { type: "deleted", by: null }, reactions: [], thread };
         const reactions = this.history.held.reactions.reactionsOf(
             id,
             me,
@@ -133,30 +131,15 @@ export class TimelineItems {
 
     #addPending(items: TimelineItem[], room: Room, unsent: Map<string, PendingEvent>, me: string): void {
         for (const one of unsent.values()) {
-            if (one.roomId !== room.roomId) continue;
-            const { rel_type, event_id } = relationOf(one);
-            if (
-                rel_type === "m.replace" ||
-                rel_type === "m.annotation" ||
-                rel_type === "m.reference" ||
-                one.type === "m.room.redaction"
-            )
-                continue;
+            if (one.roomId !== room.roomId || !isConversation(one) || one.sendAt !== undefined) continue;
             if (one.eventId && items.some((item) => item.eventId === one.eventId)) continue;
-            const thread = rel_type === "m.thread" ? event_id : null;
-            if (thread === this.threadId || (!this.threadId && !thread)) items.push(pendingItem(room, one, me));
+            if (relationsOf(one.content).thread === this.threadId) items.push(pendingItem(room, one, me));
         }
     }
 }
 
 function pendingItem(room: Room, one: PendingEvent, me: string): MessageItem {
-    const relation = relationOf(one) as {
-        rel_type?: string;
-        event_id?: string;
-        is_falling_back?: boolean;
-        "m.in_reply_to"?: { event_id?: string };
-    };
-    const threaded = relation.rel_type === "m.thread";
+    const { thread, replyTo } = relationsOf(one.content);
     return {
         kind: "message",
         key: one.txnId,
@@ -168,8 +151,8 @@ function pendingItem(room: Room, one: PendingEvent, me: string): MessageItem {
         content: contentOfType(one.type, one.content) ?? messageContent(one.content),
         edited: false,
         encrypted: room.hasEncryptionStateEvent(),
-        replyTo: threaded && relation.is_falling_back ? null : (relation["m.in_reply_to"]?.event_id ?? null),
-        threadRoot: threaded ? (relation.event_id ?? null) : null,
+        replyTo,
+        threadRoot: thread,
         thread: null,
         reactions: [],
         mentions: mentionedIds(one.content),

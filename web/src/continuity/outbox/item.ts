@@ -4,8 +4,8 @@ export type Content = Record<string, unknown>;
 
 /**
  * waiting: not sent, or the result is unknown. sending: a request is running. sent: a node has stored it, but it is not
- * in the timeline yet. refused: the server refused it permanently. withdrawn: the user cancelled it after it may have
- * been sent; if it appears in a timeline, it is redacted.
+ * in the timeline yet. refused: the server refused it permanently. withdrawn: the user took it back after it may have
+ * been sent; if the server has it, the item becomes its deletion.
  */
 export type OutboxState = "waiting" | "sending" | "sent" | "refused" | "withdrawn";
 
@@ -21,6 +21,10 @@ export interface OutboxItem {
     state: OutboxState;
     /** In server time. */
     createdAt: number;
+    /** Nothing is done before this time: a deletion can still be undone, a withdrawn event is looked for again. */
+    notBefore?: number;
+    /** The server is asked to send it at this time. */
+    sendAt?: number;
     eventId: string | null;
     refusal: { errcode: string; reason: string } | null;
     /** It has been sent at least once: a node may have stored it. */
@@ -29,11 +33,19 @@ export interface OutboxItem {
     persisted: boolean;
     /** Of the upload, from 0 to 1. */
     progress: number | null;
+    /** An attempt of this page has had no result. */
+    hasFailed?: boolean;
+    /** Counts the changes of the stored record, so that no tab overwrites those of another. */
+    revision: number;
 }
 
-/** The events of a lane go one after the other. Uploads have their own, so that they hold up no text. */
-export const laneOf = (item: OutboxItem): string => (item.attachments.length > 0 ? UPLOAD_LANE : "") + item.roomId;
-export const UPLOAD_LANE = "upload ";
+export const DELETION = "m.room.redaction";
+
+export const isUnsent = ({ state }: OutboxItem): boolean => state === "waiting" || state === "sending";
+
+/** The user has deleted or taken back something that others may still be able to read. */
+export const isOpenDeletion = (item: OutboxItem): boolean =>
+    item.state === "withdrawn" ? !item.notBefore : item.type === DELETION && isUnsent(item);
 
 export interface Attachment {
     part: string;
@@ -55,11 +67,16 @@ export interface AttachedFile {
 export const COPIED_FILES = "copies";
 
 /** An event that is added to the outbox. */
-export interface Draft {
+export interface NewEvent {
     roomId: string;
     type: string;
     content: Content;
     attachments?: readonly AttachedFile[];
+    /** When the user pressed Send, if preparing the event took a while. */
+    createdAt?: number;
+    /** For this long, it is stored but not sent. */
+    holdMs?: number;
+    sendAt?: number;
 }
 
 /** The server has refused the event permanently. */
@@ -84,10 +101,13 @@ export class RetryLaterError extends Error {
 /** Sends events. The client layer implements it with the SDK. */
 export interface Transport {
     /**
-     * Sends an event and returns its id. Throws `RejectedError`, `RetryLaterError`, or any other error if the result is
-     * unknown.
+     * Sends or schedules an event, and returns its id. Throws `RejectedError`, `RetryLaterError`, or any other error if
+     * the result is unknown.
      */
-    send(item: { roomId: string; type: string; content: Content; txnId: string }): Promise<string>;
+    send(
+        item: Pick<OutboxItem, "roomId" | "type" | "content" | "txnId" | "sendAt">,
+        signal?: AbortSignal,
+    ): Promise<string>;
     /** Uploads files, encrypted in encrypted rooms, and returns the content with their addresses. */
     upload(
         item: Pick<OutboxItem, "roomId" | "content" | "txnId" | "attachments">,
@@ -95,37 +115,6 @@ export interface Transport {
         progress: (done: number) => void,
         signal?: AbortSignal,
     ): Promise<Content>;
-    redact(roomId: string, eventId: string, txnId: string): Promise<void>;
-}
-
-/** Refers to an event that is still in the outbox. It is replaced by the real id before sending. */
-export const pendingEventId = (txnId: string): string => `~waiting:${txnId}`;
-
-/** Replaces ids of pending events by the real ones. Returns null if one is not known yet. */
-export function resolvePendingIds(content: Content, eventIdOf: (txnId: string) => string | null): Content | null {
-    let missing = false;
-    const walk = (value: unknown): unknown => {
-        if (Array.isArray(value)) return value.map(walk);
-        if (value && typeof value === "object") {
-            return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, walk(inner)]));
-        }
-        return value;
-    };
-    const fill = (holder: unknown): void => {
-        if (!holder || typeof holder !== "object") return;
-        const named = holder as Record<string, unknown>;
-        for (const key of ["event_id", "redacts"]) {
-            const id = named[key];
-            if (typeof id !== "string" || !id.startsWith("~waiting:")) continue;
-            const real = eventIdOf(id.slice("~waiting:".length));
-            if (real) named[key] = real;
-            else missing = true;
-        }
-    };
-    const copy = walk(content) as Content;
-    const relation = copy["m.relates_to"] as Record<string, unknown> | undefined;
-    fill(copy);
-    fill(relation);
-    fill(relation?.["m.in_reply_to"]);
-    return missing ? null : copy;
+    /** Returns the id of the event that an earlier attempt has left in the room, or null. Cancels a scheduled one. */
+    recall(item: Pick<OutboxItem, "roomId" | "txnId" | "createdAt" | "sendAt">): Promise<string | null>;
 }

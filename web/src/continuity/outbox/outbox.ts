@@ -1,15 +1,20 @@
 /**
  * Events that have not arrived yet. Each one is stored on the device before it is shown, and keeps its transaction id,
  * so that the server stores it only once however often it is sent. It leaves the outbox when it is in the timeline.
+ *
+ * The user, the sender and the sync all change items. Every change goes through `#change`: one at a time, it decides on
+ * the item as it is then, stores the result, and only then shows it. So no decision rests on an outdated state.
+ *
+ * An item that is taken back after an attempt may be on the server. It stays in its place as "withdrawn", without its
+ * content. As soon as a response, an echo or the sender's search names its event, it becomes the deletion of that event.
  */
 
-import { Store } from "../../model/store.ts";
-import type { ServerClock } from "../serverClock.ts";
-import { isQuotaError } from "../database.ts";
-import { laneOf, resolvePendingIds, type AttachedFile, type Content, type Draft, type OutboxItem } from "./item.ts";
-import type { OutboxRecord } from "../sessionDatabase.ts";
-import type { OutboxRecords } from "./records.ts";
 import { logged, logFailure } from "../../model/failureLog.ts";
+import { Store } from "../../model/store.ts";
+import { isQuotaError } from "../database.ts";
+import type { ServerClock } from "../serverClock.ts";
+import { type AttachedFile, type Content, DELETION, isUnsent, type NewEvent, type OutboxItem } from "./item.ts";
+import { keepsContent, type OutboxRecords } from "./records.ts";
 
 /** Notifies other tabs. `BroadcastChannel` has this interface. */
 export interface Channel {
@@ -29,6 +34,10 @@ export interface OutboxDependencies {
 
 /** Stored items have integer positions. Items that could not be stored get one in between. */
 const UNSAVED_ORDER_STEP = 0.001;
+/** A request can still reach a frozen node after the first search, so a second one follows after this time. */
+const SECOND_SEARCH_AFTER_MS = 10 * 60 * 1000;
+/** The key and the counter of a file. */
+const FILE_SECRET_BYTES = 40;
 
 export interface OutboxView {
     items: readonly OutboxItem[];
@@ -38,19 +47,37 @@ export interface OutboxView {
     delivered: number;
 }
 
+/** Returns the changed item, null to remove it, or undefined to leave it. */
+type Decision = (item: OutboxItem) => OutboxItem | null | undefined;
+
+/** "required": the change fails if it cannot be stored. "optional": it has happened, whether or not it can be stored. */
+type Storing = "required" | "optional";
+
+function deletionOf(item: OutboxItem, eventId: string): OutboxItem {
+    return {
+        ...item,
+        txnId: `${item.txnId}.back`,
+        type: DELETION,
+        content: { redacts: eventId },
+        state: "waiting",
+        notBefore: undefined,
+        sendAt: undefined,
+        tried: false,
+    };
+}
+
 export class Outbox extends Store<OutboxView> {
     readonly #dependencies: OutboxDependencies;
     readonly #items = new Map<string, OutboxItem>();
     /** Files of items that could not be stored. */
     readonly #unsavedFiles = new Map<string, AttachedFile[]>();
-    /** Event ids of sent items, for items that refer to them. */
-    readonly #eventIds = new Map<string, string>();
+    /** Items that are in the timeline, while their records are being removed. */
+    readonly #echoed = new Set<string>();
     #delivered = 0;
     #additions: Promise<unknown> = Promise.resolve();
+    #changes: Promise<unknown> = Promise.resolve();
     /** Called when there may be something to send. */
     onWork: () => void = () => {};
-    /** Called when an event appears that the user had withdrawn. */
-    onWithdrawnEcho: (item: OutboxItem, eventId: string) => void = () => {};
 
     constructor(parts: OutboxDependencies) {
         super({ items: [], unsent: 0, delivered: 0 });
@@ -58,68 +85,184 @@ export class Outbox extends Store<OutboxView> {
         if (parts.channel) parts.channel.onmessage = () => void this.load();
     }
 
+    /** In server time. */
+    now(): number {
+        return this.#dependencies.clock.now();
+    }
+
     /** Reads the stored items: at the start, and when another tab has changed them. */
     async load(): Promise<void> {
-        const { records } = this.#dependencies;
-        if (!records) return;
-        const all = await records.all().catch(logged("outbox", null));
-        if (!all) return;
-        const found = new Set(all.map((item) => item.txnId));
-        for (const item of this.#items.values()) {
-            if (item.persisted && !found.has(item.txnId)) this.#items.delete(item.txnId);
-        }
-        for (const item of all) {
-            const own = this.#items.get(item.txnId);
-            // Only the sending tab knows about running requests.
-            const state = own?.state === "sending" && item.state === "waiting" ? "sending" : item.state;
-            if (item.eventId) this.#eventIds.set(item.txnId, item.eventId);
-            this.#items.set(item.txnId, { ...item, state, progress: own?.progress ?? null });
-        }
-        this.#publish();
-        this.onWork();
+        await this.#inTurn(() => this.#read()).catch(logged("outbox"));
+
+        // Version 1.2 kept the content of sent and withdrawn events.
+        for (const { txnId } of this.#sortedItems().filter((item) => !keepsContent(item) && item.revision === 0))
+            await this.#change(txnId, "optional", (item) => ({ ...item, type: "", content: {}, attachments: [] }));
     }
 
     /** Adds an event. When this resolves, it is stored, unless the device is full: see `persisted`. */
-    add(draft: Draft): Promise<OutboxItem> {
+    add(event: NewEvent): Promise<OutboxItem> {
         // One after the other, because encrypting takes longer for long messages, and the order has to remain.
-        const adding = this.#additions.then(() => this.#add(draft));
+        const adding = this.#additions.then(() => this.#add(event));
         this.#additions = adding.catch(logged("outbox"));
         return adding;
     }
 
-    async #add(draft: Draft): Promise<OutboxItem> {
-        const files = draft.attachments ?? [];
+    /** Stores items that did not fit on a full device. Returns true if everything is stored. */
+    persistUnsaved(): Promise<boolean> {
+        const { records } = this.#dependencies;
+
+        return this.#inTurn(async () => {
+            if (!records) return false;
+
+            for (const item of this.#sortedItems().filter((one) => !one.persisted && one.state !== "sent")) {
+                await records.add(item, this.#unsavedFiles.get(item.txnId) ?? [], item.order);
+                this.#unsavedFiles.delete(item.txnId);
+                this.#show(item.txnId, { ...item, persisted: true });
+            }
+            return true;
+        }).catch(logged("outbox", false));
+    }
+
+    /** Sends a refused event again, with the same transaction id. */
+    retry(txnId: string): Promise<boolean> {
+        return this.#change(txnId, "required", (item) =>
+            item.state === "refused" ? { ...item, state: "waiting", refusal: null } : undefined,
+        );
+    }
+
+    /** Takes an event back: it is not sent, or deleted if it turns out to have arrived. Returns false if it is too late. */
+    discard(txnId: string): Promise<boolean> {
+        return this.#change(txnId, "required", (item) => {
+            if (!keepsContent(item) || this.#echoed.has(txnId)) return undefined;
+            if (!item.tried || item.attachments.length > 0) return null;
+            // A deletion cannot be deleted.
+            if (item.type === DELETION) return item.state === "refused" ? null : undefined;
+
+            return { ...item, state: "withdrawn", content: {}, refusal: null, notBefore: undefined };
+        });
+    }
+
+    /** Ends the time in which deletions can be undone. */
+    async releaseHeld(): Promise<void> {
+        await this.#additions;
+
+        for (const { txnId } of this.#sortedItems().filter((item) => item.state === "waiting" && item.notBefore))
+            await this.#change(txnId, "optional", (item) => ({ ...item, notBefore: undefined }));
+    }
+
+    /** An event of this user is in the timeline: its item is no longer needed. Returns true if there was one. */
+    confirmEcho(eventId: string, txnId: string | undefined): boolean {
+        const item = txnId ? this.#items.get(txnId) : this.#sortedItems().find((one) => one.eventId === eventId);
+        if (!item || this.#echoed.has(item.txnId)) return false;
+
+        if (keepsContent(item)) this.#delivered += 1;
+        if (item.state !== "withdrawn") this.#echoed.add(item.txnId);
+        this.#publish();
+
+        void this.#change(item.txnId, "optional", (now) =>
+            now.state === "withdrawn" ? deletionOf(now, eventId) : null,
+        ).finally(() => this.#echoed.delete(item.txnId));
+        return true;
+    }
+
+    /** For the sender: marks an event as being sent. Returns null if it has been taken back, or has arrived. */
+    async claim(txnId: string): Promise<OutboxItem | null> {
+        await this.#change(txnId, "required", (item) =>
+            item.state === "waiting" ? { ...item, state: "sending", tried: true } : undefined,
+        );
+
+        const item = this.#items.get(txnId);
+        return item?.state === "sending" ? item : null;
+    }
+
+    /** For the sender: stores the result of an attempt. Without an event id or a refusal, it is unknown. */
+    async recordResult(txnId: string, outcome: Partial<Pick<OutboxItem, "eventId" | "refusal">>): Promise<void> {
+        const { eventId = null, refusal = null } = outcome;
+
+        await this.#change(txnId, "optional", (item) => {
+            const isScheduled = item.sendAt !== undefined;
+            if (item.state === "withdrawn") return eventId && !isScheduled ? deletionOf(item, eventId) : undefined;
+            if (!eventId)
+                return { ...item, state: refusal ? "refused" : "waiting", refusal, progress: null, hasFailed: true };
+
+            if (!this.#echoed.has(txnId)) this.#delivered += 1;
+            // A scheduled event has no echo.
+            return isScheduled ? null : { ...item, state: "sent", eventId };
+        });
+    }
+
+    /** For the sender: stores the content after its files have been uploaded. The event itself has not been tried. */
+    async recordUpload(txnId: string, content: Content): Promise<void> {
+        const fresh = { state: "waiting", tried: false, hasFailed: false, progress: null } as const;
+
+        await this.#change(txnId, "optional", (item) => ({ ...item, ...fresh, content, attachments: [] }));
+    }
+
+    /** For the sender: stores whether the server has a withdrawn event. */
+    async recordSearch(txnId: string, eventId: string | null): Promise<void> {
+        await this.#change(txnId, "optional", (item) => {
+            if (eventId) return deletionOf(item, eventId);
+
+            return item.notBefore ? null : { ...item, notBefore: this.now() + SECOND_SEARCH_AFTER_MS };
+        });
+    }
+
+    setProgress(txnId: string, done: number): void {
+        const item = this.#items.get(txnId);
+        if (item?.state !== "sending") return;
+
+        this.#items.set(txnId, { ...item, progress: done });
+        this.#publish();
+    }
+
+    async files(item: OutboxItem): Promise<AttachedFile[]> {
+        return this.#unsavedFiles.get(item.txnId) ?? (await this.#dependencies.records?.files(item)) ?? [];
+    }
+
+    stateOf(txnId: string): OutboxItem["state"] | null {
+        return this.#items.get(txnId)?.state ?? null;
+    }
+
+    /** Removes old sent items that never appeared in a timeline because of a gap. */
+    async discardOldSent(olderThanMs: number): Promise<void> {
+        const before = this.now() - olderThanMs;
+
+        for (const { txnId } of this.#sortedItems().filter((item) => item.state === "sent" && item.createdAt <= before))
+            await this.#change(txnId, "optional", () => null);
+    }
+
+    async #add({ attachments: files = [], createdAt, holdMs, ...event }: NewEvent): Promise<OutboxItem> {
         const item: OutboxItem = {
+            ...event,
             txnId: this.#dependencies.id(),
             order: 0,
-            roomId: draft.roomId,
-            type: draft.type,
-            content: draft.content,
             attachments: files.map(({ part, name, blob }) => ({
                 part,
                 name,
                 type: blob.type,
                 size: blob.size,
-                secret: [...crypto.getRandomValues(new Uint8Array(40))],
+                secret: [...crypto.getRandomValues(new Uint8Array(FILE_SECRET_BYTES))],
             })),
             state: "waiting",
-            createdAt: this.#dependencies.clock.now(),
+            createdAt: createdAt ?? this.now(),
+            notBefore: holdMs ? this.now() + holdMs : undefined,
             eventId: null,
             refusal: null,
             tried: false,
             persisted: true,
             progress: null,
+            revision: 0,
         };
+
         const order = await this.#write(item, files);
-        const taken =
-            order === null
-                ? { ...item, order: this.#lastOrder() + UNSAVED_ORDER_STEP, persisted: false }
-                : { ...item, order };
+        const lastOrder = this.#sortedItems().at(-1)?.order ?? 0;
+        const added = { ...item, order: order ?? lastOrder + UNSAVED_ORDER_STEP, persisted: order !== null };
         if (order === null) this.#unsavedFiles.set(item.txnId, [...files]);
-        this.#setItem(taken);
+
+        // A read may have found the record first.
+        if (!this.#items.has(item.txnId)) this.#show(item.txnId, added);
         this.#notifyTabs();
-        this.onWork();
-        return taken;
+        return added;
     }
 
     async #write(item: OutboxItem, files: readonly { part: string; blob: Blob }[]): Promise<number | null> {
@@ -137,225 +280,80 @@ export class Outbox extends Store<OutboxView> {
         return null;
     }
 
-    /** Stores items that did not fit on a full device. Returns true if everything is stored. */
-    async persistUnsaved(): Promise<boolean> {
-        for (const item of this.#sortedItems()) {
-            if (item.persisted || (item.state !== "waiting" && item.state !== "sending")) continue;
-            const files = this.#unsavedFiles.get(item.txnId) ?? [];
-            try {
-                await this.#dependencies.records?.add(item, files, item.order);
-            } catch (error) {
-                logFailure("outbox", error);
-                return false;
+    /** Returns false if the item is gone, or `decide` has left it. */
+    #change(txnId: string, storing: Storing, decide: Decision): Promise<boolean> {
+        return this.#inTurn(async () => {
+            for (;;) {
+                const item = this.#items.get(txnId);
+                const next = item && decide(item);
+                if (!item || next === undefined) return false;
+
+                if (await this.#store(item, next, storing)) return true;
             }
-            const now = this.#items.get(item.txnId);
-            if (now?.state === "waiting" || now?.state === "sending") this.#setItem({ ...now, persisted: true });
-            // It was sent in the meantime.
-            else await this.#dependencies.records?.change(item.txnId, () => null).catch(logged("outbox"));
-            this.#unsavedFiles.delete(item.txnId);
-        }
-        return this.#dependencies.records !== null;
-    }
-
-    /** Changes the content of a waiting event. Returns false if it has been sent. */
-    async edit(txnId: string, content: Content): Promise<boolean> {
-        const item = this.#items.get(txnId);
-        if (!item || item.state === "sent" || item.state === "sending" || item.state === "withdrawn") return false;
-        if (item.tried && item.state === "waiting") {
-            // A node may have stored the old text under this transaction id: withdraw it, and send a new event.
-            if (!(await this.discard(txnId))) return false;
-            await this.add({ roomId: item.roomId, type: item.type, content });
-            return true;
-        }
-        const changed = { ...item, content, state: "waiting" as const, refusal: null };
-        return this.#change(changed, await this.#dependencies.records?.reseal(changed));
-    }
-
-    /** Sends a refused event again, with the same transaction id. */
-    async retry(txnId: string): Promise<boolean> {
-        const item = this.#items.get(txnId);
-        if (item?.state !== "refused") return false;
-        return this.#change({ ...item, state: "waiting", refusal: null });
-    }
-
-    /** Removes an event. Returns false if it has been sent. */
-    async discard(txnId: string): Promise<boolean> {
-        const item = this.#items.get(txnId);
-        const isUploading = !!item?.attachments.length;
-        if (!item || item.state === "sent" || (item.state === "sending" && !isUploading)) return false;
-        const certain = isUploading || !item.tried || item.state === "refused";
-        if (!item.persisted || !this.#dependencies.records) {
-            if (certain) this.#deleteItem(txnId);
-            else this.#setItem({ ...item, state: "withdrawn" });
-            return true;
-        }
-        const after = await this.#dependencies.records.change(txnId, (record) => {
-            if (record.state === "sent") return false;
-            if (record.tried && record.state === "waiting" && !this.#items.get(txnId)?.attachments.length)
-                return { ...record, state: "withdrawn" };
-            return null;
         });
-        if (after === false) return false;
-        if (after === null) this.#deleteItem(txnId);
-        else if (this.#items.has(txnId)) this.#setItem(after);
-        this.#notifyTabs();
+    }
+
+    /** Returns false if another tab was faster. Its change is then shown, and the caller has to decide again. */
+    async #store(item: OutboxItem, next: OutboxItem | null, storing: Storing): Promise<boolean> {
+        const { records } = this.#dependencies;
+        let shown = next;
+
+        try {
+            if (item.persisted && records) {
+                const revised = next && { ...next, revision: item.revision + 1 };
+                if (!(await records.replace(item, revised))) {
+                    await this.#read();
+                    return false;
+                }
+                shown = revised;
+                this.#notifyTabs();
+            }
+        } catch (error) {
+            if (storing === "required") throw error;
+            logFailure("outbox", error);
+        }
+
+        this.#show(item.txnId, shown);
         return true;
     }
 
-    /** An event of this user is in the timeline: its item is no longer needed. Returns true if there was one. */
-    confirmEcho(eventId: string, txnId: string | undefined): boolean {
-        const item = txnId ? this.#items.get(txnId) : [...this.#items.values()].find((one) => one.eventId === eventId);
-        if (!item) return false;
-        if (item.state === "withdrawn") this.onWithdrawnEcho(item, eventId);
-        this.#eventIds.set(item.txnId, eventId);
-        if (item.state !== "sent" && item.state !== "withdrawn") this.#delivered += 1;
-        void this.#dependencies.records
-            ?.change(item.txnId, () => null)
-            .then(
-                () => this.#notifyTabs(),
-                () => {},
-            );
-        this.#deleteItem(item.txnId);
-        return true;
-    }
+    async #read(): Promise<void> {
+        const known = this.#sortedItems();
+        const stored = await this.#dependencies.records?.all();
+        if (!stored) return;
 
-    /** For the sender: the next event of each lane, oldest first. An event waits for an upload that it refers to. */
-    nextPerLane(): OutboxItem[] {
-        const first = new Map<string, OutboxItem>();
-        const notUploading = (txnId: string) =>
-            this.stateOf(txnId) !== "refused" && this.#items.get(txnId)?.attachments.length ? null : txnId;
-        for (const item of this.#sortedItems()) {
-            if (item.state !== "waiting" && item.state !== "sending") continue;
-            if (!first.has(laneOf(item)) && resolvePendingIds(item.content, notUploading))
-                first.set(laneOf(item), item);
-        }
-        return [...first.values()].filter((item) => item.state === "waiting");
-    }
+        const found = new Set(stored.map((item) => item.txnId));
+        for (const { txnId, persisted } of known) if (persisted && !found.has(txnId)) this.#items.delete(txnId);
+        // This page knows more than the record of the same revision: running requests, and the text of what is sent.
+        for (const item of stored)
+            if (this.#items.get(item.txnId)?.revision !== item.revision) this.#items.set(item.txnId, item);
 
-    /** For the sender: marks an event as being sent. Returns null if another tab was faster. */
-    async claim(txnId: string): Promise<OutboxItem | null> {
-        const item = this.#items.get(txnId);
-        if (item?.state !== "waiting") return null;
-        if (!item.persisted || !this.#dependencies.records)
-            return this.#setItem({ ...item, state: "sending", tried: true });
-        const after = await this.#dependencies.records.change(txnId, (record) =>
-            record.state === "waiting" ? { ...record, tried: true } : false,
-        );
-        if (!after) {
-            if (after === null) this.#deleteItem(txnId);
-            return null;
-        }
-        // The event may have arrived in the timeline during the write.
-        // A full device may not have stored the result of the upload.
-        const known = item.attachments.length < after.attachments.length ? item : after;
-        return this.#items.has(txnId) ? this.#setItem({ ...known, state: "sending" }) : null;
-    }
-
-    /** For the sender: stores the result of an attempt. */
-    async recordResult(txnId: string, outcome: Partial<Pick<OutboxItem, "eventId" | "refusal">>): Promise<void> {
-        const item = this.#items.get(txnId);
-        if (outcome.eventId) this.#eventIds.set(txnId, outcome.eventId);
-        // The event arrived in the timeline before the response.
-        if (!item) return;
-        const state = outcome.eventId ? "sent" : outcome.refusal ? "refused" : "waiting";
-        if (state === "sent") this.#delivered += 1;
-        const changed: OutboxItem = { ...item, ...outcome, state, progress: null };
-        if (state === "sent") this.#unsavedFiles.delete(txnId);
-        if (state !== "waiting" && item.persisted) {
-            const { eventId, refusal } = changed;
-            await this.#dependencies.records
-                ?.change(txnId, (record) => ({ ...record, state, eventId, refusal }))
-                .catch(logged("outbox"));
-        }
-        if (!this.#items.has(txnId)) return;
-        this.#setItem(changed);
-        if (state !== "waiting") this.#notifyTabs();
-    }
-
-    /** For the sender: stores the content after its files have been uploaded. */
-    async setUploadedContent(item: OutboxItem, content: Content): Promise<OutboxItem> {
-        const changed = { ...item, content, attachments: [], progress: null };
-        const sealed = item.persisted ? await this.#dependencies.records?.reseal(changed) : undefined;
-        if (sealed)
-            await this.#dependencies.records
-                ?.change(item.txnId, (record) => ({ ...record, sealed }))
-                .catch(logged("outbox"));
-        return this.#items.has(item.txnId) ? this.#setItem(changed) : changed;
-    }
-
-    setProgress(txnId: string, done: number): void {
-        const item = this.#items.get(txnId);
-        if (item) this.#setItem({ ...item, progress: done });
-    }
-
-    async files(item: OutboxItem): Promise<AttachedFile[]> {
-        return this.#unsavedFiles.get(item.txnId) ?? (await this.#dependencies.records?.files(item)) ?? [];
-    }
-
-    eventIdOf(txnId: string): string | null {
-        return this.#eventIds.get(txnId) ?? null;
-    }
-
-    stateOf(txnId: string): OutboxItem["state"] | null {
-        return this.#items.get(txnId)?.state ?? null;
-    }
-
-    /** Removes old sent items that never appeared in a timeline because of a gap. */
-    async discardOldSent(olderThanMs: number): Promise<void> {
-        const before = this.#dependencies.clock.now() - olderThanMs;
-        for (const item of [...this.#items.values()]) {
-            if ((item.state !== "sent" && item.state !== "withdrawn") || item.createdAt > before) continue;
-            await this.#dependencies.records?.change(item.txnId, () => null).catch(logged("outbox"));
-            this.#deleteItem(item.txnId);
-        }
-    }
-
-    async #change(changed: OutboxItem, sealed?: OutboxRecord["sealed"]): Promise<boolean> {
-        if (changed.persisted && this.#dependencies.records) {
-            const { state, refusal } = changed;
-            const after = await this.#dependencies.records
-                .change(changed.txnId, (record) => {
-                    if (record.state === "sent" || record.state === "withdrawn") return false;
-                    if (record.tried && record.state === "waiting") return false;
-                    return {
-                        ...record,
-                        state: state as OutboxRecord["state"],
-                        refusal,
-                        sealed: sealed ?? record.sealed,
-                    };
-                })
-                .catch(() => false as const);
-            if (!after) return false;
-        }
-        this.#setItem(changed);
-        this.#notifyTabs();
+        this.#publish();
         this.onWork();
-        return true;
+    }
+
+    #inTurn<T>(work: () => Promise<T>): Promise<T> {
+        const result = this.#changes.then(work);
+        this.#changes = Promise.allSettled([result]);
+        return result;
+    }
+
+    #show(txnId: string, item: OutboxItem | null): void {
+        this.#items.delete(txnId);
+        if (item) this.#items.set(item.txnId, item);
+        if (!item?.attachments.length) this.#unsavedFiles.delete(txnId);
+
+        this.#publish();
+        this.onWork();
     }
 
     #sortedItems(): OutboxItem[] {
         return [...this.#items.values()].sort((a, b) => a.order - b.order);
     }
 
-    #lastOrder(): number {
-        return Math.max(0, ...[...this.#items.values()].map((item) => item.order));
-    }
-
-    #setItem(item: OutboxItem): OutboxItem {
-        this.#items.set(item.txnId, item);
-        this.#publish();
-        return item;
-    }
-
-    #deleteItem(txnId: string): void {
-        this.#unsavedFiles.delete(txnId);
-        if (this.#items.delete(txnId)) this.#publish();
-    }
-
     #publish(): void {
-        const items = this.#sortedItems();
-        const unsent = items.filter((item) => item.state === "waiting" || item.state === "sending").length;
-        this.set({ items, unsent, delivered: this.#delivered });
+        const items = this.#sortedItems().filter(({ txnId }) => !this.#echoed.has(txnId));
+        this.set({ items, unsent: items.filter(isUnsent).length, delivered: this.#delivered });
     }
 
     #notifyTabs(): void {

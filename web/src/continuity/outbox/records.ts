@@ -1,7 +1,7 @@
 /** The stored outbox: encrypted records in their order, shared by all tabs. */
 
 import { runTransaction } from "../database.ts";
-import type { OutboxRecord, SealedData, SessionDatabase } from "../sessionDatabase.ts";
+import type { OutboxRecord, SessionDatabase } from "../sessionDatabase.ts";
 import type { AttachedFile, Attachment, Content, OutboxItem } from "./item.ts";
 import type { OutboxCipher } from "./cipher.ts";
 import { logged } from "../../model/failureLog.ts";
@@ -14,6 +14,8 @@ interface SealedFields {
 
 const associatedData = (txnId: string, roomId: string): string => `${txnId}|${roomId}`;
 
+export const keepsContent = ({ state }: OutboxItem): boolean => state !== "sent" && state !== "withdrawn";
+
 export class OutboxRecords {
     readonly #database: SessionDatabase;
     readonly #cipher: OutboxCipher;
@@ -25,7 +27,7 @@ export class OutboxRecords {
 
     /** Stores an event with its files, and returns its position. */
     async add(item: OutboxItem, files: readonly { part: string; blob: Blob }[], order?: number): Promise<number> {
-        const sealed = await this.#seal(item);
+        const { order: _none, ...record } = await this.#record(item);
         const blobs = await Promise.all(
             files.map(async ({ part, blob }) => ({
                 txnId: item.txnId,
@@ -33,24 +35,13 @@ export class OutboxRecords {
                 ...(await this.#cipher.seal(await blob.arrayBuffer(), `${item.txnId}|${part}`)),
             })),
         );
-        const record: OutboxRecord = {
-            ...(order === undefined ? {} : { order }),
-            txnId: item.txnId,
-            roomId: item.roomId,
-            state: "waiting",
-            createdAt: item.createdAt,
-            eventId: null,
-            refusal: null,
-            tried: item.tried,
-            sealed,
-        };
         return runTransaction(
             this.#database,
             ["outbox", "blobs"],
             "readwrite",
             async (transaction) => {
                 for (const blob of blobs) await transaction.objectStore("blobs").put(blob);
-                return transaction.objectStore("outbox").add(record);
+                return transaction.objectStore("outbox").add(order === undefined ? record : { ...record, order });
             },
             "strict",
         );
@@ -64,38 +55,28 @@ export class OutboxRecords {
     }
 
     /**
-     * Changes a record in one transaction, so that `change` sees what other tabs wrote. `change` returns the new
-     * record, null to delete it, or false to leave it. Returns the result.
+     * Puts `next` in the place of an item, or deletes it. Returns false, and changes nothing, if another tab has changed
+     * the item since this one has read it.
      */
-    async change(
-        txnId: string,
-        change: (record: OutboxRecord) => OutboxRecord | null | false,
-    ): Promise<OutboxItem | null | false> {
-        const after = await runTransaction(
+    async replace({ txnId, order, revision }: OutboxItem, next: OutboxItem | null): Promise<boolean> {
+        const record = next && (await this.#record(next));
+        return runTransaction(
             this.#database,
             ["outbox", "blobs"],
             "readwrite",
             async (transaction) => {
                 const table = transaction.objectStore("outbox");
-                const record = await table.index("txn").get(txnId);
-                if (!record) return null;
-                const wanted = change(record);
-                if (wanted === false) return false;
-                if (wanted === null) await table.delete(record.order as number);
-                else await table.put(wanted);
-                if (wanted === null || wanted.state === "sent") {
+                const stored = await table.get(order);
+                if (!stored || (stored.revision ?? 0) !== revision) return false;
+
+                if (record) await table.put(record);
+                else await table.delete(order);
+                if (!next?.attachments.length)
                     await transaction.objectStore("blobs").delete(IDBKeyRange.bound([txnId], [txnId, []]));
-                }
-                return wanted;
+                return true;
             },
             "strict",
         );
-        return after ? this.#item(after) : after;
-    }
-
-    /** Encrypts new content, for use in `change`. */
-    reseal(item: Pick<OutboxItem, "txnId" | "roomId" | "type" | "content" | "attachments">): Promise<SealedData> {
-        return this.#seal(item);
     }
 
     async files(item: OutboxItem): Promise<AttachedFile[]> {
@@ -109,30 +90,20 @@ export class OutboxRecords {
         return found;
     }
 
-    #seal(item: Pick<OutboxItem, "txnId" | "roomId" | "type" | "content" | "attachments">): Promise<SealedData> {
-        const secret: SealedFields = { type: item.type, content: item.content, attachments: [...item.attachments] };
-        return this.#cipher.sealJson(secret, associatedData(item.txnId, item.roomId));
+    /** What the server has, or the user has taken back, is stored without its content. */
+    async #record(item: OutboxItem): Promise<OutboxRecord> {
+        const { txnId, order, roomId, createdAt, notBefore, sendAt, eventId, refusal, tried, revision } = item;
+        const state = item.state === "sending" ? "waiting" : item.state;
+        const secret: SealedFields = keepsContent(item)
+            ? { type: item.type, content: item.content, attachments: [...item.attachments] }
+            : { type: "", content: {}, attachments: [] };
+
+        const sealed = await this.#cipher.sealJson(secret, associatedData(txnId, roomId));
+        return { txnId, order, roomId, state, createdAt, notBefore, sendAt, eventId, refusal, tried, revision, sealed };
     }
 
-    async #item(record: OutboxRecord): Promise<OutboxItem> {
-        const secret = await this.#cipher.openJson<SealedFields>(
-            record.sealed,
-            associatedData(record.txnId, record.roomId),
-        );
-        const { txnId, roomId, state, createdAt, eventId, refusal, tried } = record;
-        const order = record.order as number;
-        return {
-            txnId,
-            order,
-            roomId,
-            state,
-            createdAt,
-            eventId,
-            refusal,
-            tried,
-            persisted: true,
-            progress: null,
-            ...secret,
-        };
+    async #item({ sealed, order = 0, revision = 0, ...record }: OutboxRecord): Promise<OutboxItem> {
+        const secret = await this.#cipher.openJson<SealedFields>(sealed, associatedData(record.txnId, record.roomId));
+        return { ...record, ...secret, order, revision, persisted: true, progress: null };
     }
 }

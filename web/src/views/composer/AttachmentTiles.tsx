@@ -9,7 +9,7 @@ import { IconButton } from "../../design/Button.tsx";
 import { Name } from "../../design/Name.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
-import { isPhotoOrVideo } from "./attachments.ts";
+import { isPhotoOrVideo } from "../../model/draft.ts";
 import { PhotoEditor } from "./PhotoEditor.tsx";
 import { withoutMetadata } from "./prepareFile.ts";
 

@@ -165,6 +165,8 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
     if (recording) {
         return (
             <div className="cmp" data-region="composer">
+                {related && <ReplyPreview about={related} onCancel={writing.cancel} />}
+                {writing.urgency && <UrgencyBanner urgency={writing.urgency} onDrop={() => writing.setUrgency(null)} />}
                 <Suspense fallback={<div className="recording" />}>
                     <VoiceRecorder timeline={timeline} onDone={() => setRecording(false)} />
                 </Suspense>
@@ -178,6 +180,10 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
     };
     const label = timeline.threadId ? t("composer.inThread") : t("composer.to", { name: room.name });
     const editing = related?.mode === "edit";
+    const hasFile = editing ? writing.edited && "file" in writing.edited.content : attached.length > 0;
+    // A narrow field has no room for a longer text. The banner says that messages wait.
+    const waiting = state === "offline" ? t("composer.offline") : state === "site" ? t("composer.site") : null;
+    const placeholder = timeline.threadId ? label : phone ? t("composer.short") : (waiting ?? label);
     return (
         <form
             className={editing ? "cmp editing" : "cmp"}
@@ -188,13 +194,11 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
                 send();
             }}
         >
-            {!timeline.threadId && (
-                <ErrorBoundary of="layer">
-                    <Suspense fallback={null}>
-                        <ScheduledList roomId={room.id} />
-                    </Suspense>
-                </ErrorBoundary>
-            )}
+            <ErrorBoundary of="layer">
+                <Suspense fallback={null}>
+                    <ScheduledList roomId={room.id} threadId={timeline.threadId} />
+                </Suspense>
+            </ErrorBoundary>
             {(typed.command || (typed.hasResponses && !timeline.threadId)) && (
                 <ErrorBoundary of="layer">
                     <Suspense fallback={null}>
@@ -269,15 +273,7 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
                     aria-autocomplete="list"
                     aria-controls={offered.length > 0 ? id : undefined}
                     aria-activedescendant={selected >= 0 ? `${id}-${selected}` : undefined}
-                    placeholder={
-                        state === "offline"
-                            ? t("composer.offline")
-                            : state === "site"
-                              ? t("composer.site")
-                              : phone && !timeline.threadId
-                                ? t("composer.short")
-                                : label
-                    }
+                    placeholder={placeholder}
                     onChange={(event) => writing.change(event.target.value, event.target.selectionStart)}
                     onSelect={(event) => writing.move(event.currentTarget.selectionStart)}
                     onKeyDown={press}
@@ -338,9 +334,7 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
                         type="submit"
                         // The text field keeps the focus, and on phones the on-screen keyboard stays open.
                         onMouseDown={(event) => event.preventDefault()}
-                        disabled={
-                            text.trim() === "" && (editing ? !("file" in related.item.content) : attached.length === 0)
-                        }
+                        disabled={text.trim() === "" && !hasFile}
                     >
                         {editing ? (
                             <Check className="i" aria-hidden="true" />

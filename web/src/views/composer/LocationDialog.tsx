@@ -1,7 +1,6 @@
 /** Shares the current location, or typed coordinates. */
 import { LocateFixed } from "lucide-react";
 import { useState } from "react";
-import { relationContent } from "../../model/compose.ts";
 import { locationContent, formatLocation, parseLocation, type GeoLocation } from "../../model/geo.ts";
 import { Button } from "../../design/Button.tsx";
 import { Dialog } from "../../design/Dialog.tsx";
@@ -10,6 +9,7 @@ import { useClient } from "../ClientContext.ts";
 import { LoadedHint } from "../contentChecks/LoadedHint.tsx";
 import { useDialogCheck } from "../contentChecks/useDialogCheck.ts";
 import { useTranslation } from "../useTranslation.ts";
+import { sendMessage } from "./sendDraft.ts";
 
 const LOCATION_TIMEOUT_MS = 20_000;
 
@@ -47,10 +47,7 @@ export default function LocationDialog({
         if (!place) return;
         if (!(await passes({ to: [roomId], texts: [name] }))) return;
         const content = locationContent(place, name.trim(), found !== null, Date.now());
-        void client.messages.send(roomId, "m.room.message", {
-            ...content,
-            ...relationContent(null, client.messages.threadPosition(roomId, threadId)),
-        });
+        void sendMessage(client, { roomId, threadId }, { type: "m.room.message", content });
         onClose();
     };
     return (

@@ -2,7 +2,6 @@
 import { Plus, X } from "lucide-react";
 import { useRef, useState, type KeyboardEvent } from "react";
 import { flushSync } from "react-dom";
-import { relationContent } from "../../model/compose.ts";
 import { pollContent } from "../../model/poll.ts";
 import { Button, IconButton } from "../../design/Button.tsx";
 import { Dialog } from "../../design/Dialog.tsx";
@@ -11,6 +10,7 @@ import { useClient } from "../ClientContext.ts";
 import { LoadedHint } from "../contentChecks/LoadedHint.tsx";
 import { useDialogCheck } from "../contentChecks/useDialogCheck.ts";
 import { useTranslation } from "../useTranslation.ts";
+import { sendMessage } from "./sendDraft.ts";
 
 const ANSWERS_MAX = 20;
 
@@ -46,10 +46,7 @@ export default function PollDialog({
         const content = pollContent(question.trim(), given, open, several ? given.length : 1, () =>
             crypto.randomUUID(),
         );
-        void client.messages.send(roomId, "org.matrix.msc3381.poll.start", {
-            ...content,
-            ...relationContent(null, client.messages.threadPosition(roomId, threadId)),
-        });
+        void sendMessage(client, { roomId, threadId }, { type: "org.matrix.msc3381.poll.start", content });
         onClose();
     };
     return (

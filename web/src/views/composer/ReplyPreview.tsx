@@ -4,17 +4,19 @@ import { useDeferredValue, useMemo } from "react";
 import { IconButton } from "../../design/Button.tsx";
 import type { Urgency } from "../../model/compose.ts";
 import { Name } from "../../design/Name.tsx";
-import type { ComposerRelation } from "../../client/messages/drafts.ts";
+import type { ComposerRelation } from "./useComposer.ts";
 import { MessageSummary } from "../timeline/MessageSummary.tsx";
 import { useClient } from "../ClientContext.ts";
+import { useMessage } from "../data/useMessage.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { messageCount } from "./longText.ts";
 import { Trans } from "../Trans.tsx";
 import { UrgencyMark } from "../timeline/UrgencyMark.tsx";
 
-export function ReplyPreview({ about, onCancel }: { about: NonNullable<ComposerRelation>; onCancel: () => void }) {
+export function ReplyPreview({ about, onCancel }: { about: ComposerRelation; onCancel: () => void }) {
     const t = useTranslation();
-    const { mode, item } = about;
+    const { mode, roomId, eventId } = about;
+    const item = useMessage(roomId, eventId);
     return (
         <div className="about">
             {mode === "edit" ? (
@@ -26,6 +28,8 @@ export function ReplyPreview({ about, onCancel }: { about: NonNullable<ComposerR
                 <b>
                     {mode === "edit" ? (
                         t("composer.editing")
+                    ) : !item ? (
+                        t("timeline.reply")
                     ) : (
                         <Trans
                             of="composer.replyTo"
@@ -34,7 +38,7 @@ export function ReplyPreview({ about, onCancel }: { about: NonNullable<ComposerR
                     )}
                 </b>{" "}
                 <span className="dim">
-                    <MessageSummary item={item} />
+                    {item ? <MessageSummary item={item} /> : item === null && t("timeline.quoteGone")}
                 </span>
             </span>
             <IconButton label={t("composer.cancel")} onClick={onCancel}>

@@ -1,18 +1,43 @@
-/** The user's messages in this room that the server sends later. */
+/** The user's messages that are sent later: those of a thread, or all of a room. */
 import { Clock, Ellipsis, Pencil, SendHorizontal, Trash2 } from "lucide-react";
-import { scheduledMessagesOf, type ScheduledMessage } from "../../client/messages/scheduledMessages.ts";
+import { useEffect } from "react";
+import { scheduledMessagesOf } from "../../client/messages/scheduledMessages.ts";
 import { serverNow } from "../../client/serverTime.ts";
 import { IconButton } from "../../design/Button.tsx";
 import { useStore } from "../../design/useStore.ts";
+import { type Place, wordsOf } from "../../model/draft.ts";
+import { OUTBOX_ID, relationsOf } from "../../model/sendingMarks.ts";
 import { upcomingTime } from "../../model/time.ts";
 import { useClient } from "../ClientContext.ts";
 import { showError } from "../showError.ts";
-import { anchorAt, overlay, type Action } from "../timeline/overlays.ts";
+import { type Action, anchorAt, overlay } from "../timeline/overlays.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
+import { editUnsent, takeBack, type Unsent, unsentEvent, unsentScheduled } from "../takeBack.ts";
 
-export default function ScheduledList({ roomId }: { roomId: string }) {
+interface Scheduled extends Unsent {
+    id: string;
+    sendAt: number;
+    /** It is only in the outbox so far. */
+    isOnDevice?: boolean;
+}
+
+export default function ScheduledList({ roomId, threadId }: Place) {
     const t = useTranslation();
-    const all = useStore(scheduledMessagesOf(useClient()))?.filter((one) => one.roomId === roomId) ?? [];
+    const client = useClient();
+    const scheduled = scheduledMessagesOf(client.sdk);
+    useEffect(() => scheduled.refresh(), [scheduled, roomId]);
+
+    const onServer = useStore(scheduled);
+    const onDevice = useStore(client.outbox).filter(
+        ({ txnId, state }) => state !== "refused" && !onServer.some(({ content }) => content?.[OUTBOX_ID] === txnId),
+    );
+    const all: Scheduled[] = [
+        ...onServer.flatMap((one) => (one.refusal ? [] : { ...one, ...unsentScheduled(scheduled, one) })),
+        ...onDevice.flatMap((one) =>
+            one.sendAt ? { ...unsentEvent(client, one), id: one.txnId, sendAt: one.sendAt, isOnDevice: true } : [],
+        ),
+    ].filter((one) => one.roomId === roomId && (!threadId || relationsOf(one.content ?? {}).thread === threadId));
+
     if (all.length === 0) return null;
     return (
         <ul className="scheduled" aria-label={t("composer.scheduled")}>
@@ -23,57 +48,51 @@ export default function ScheduledList({ roomId }: { roomId: string }) {
     );
 }
 
-function Row({ one }: { one: ScheduledMessage }) {
+function Row({ one }: { one: Scheduled }) {
     const t = useTranslation();
     const language = useLanguage();
     const client = useClient();
-    const scheduled = scheduledMessagesOf(client);
-    const { roomId, text } = one;
-    const edit = async (): Promise<void> => {
-        await scheduled.cancel(one.id);
-        client.drafts.append(roomId, text ?? "");
-    };
-    const actions = (): Action[] => [
-        {
+    const time = upcomingTime(one.sendAt, serverNow(), language);
+
+    const all: (Action | false)[] = [
+        !one.isOnDevice && {
             id: "now",
             label: "composer.sendNow",
             icon: <SendHorizontal className="i" aria-hidden="true" />,
-            run: () => void scheduled.sendNow(one.id).catch(showError),
+            run: () => void scheduledMessagesOf(client.sdk).sendNow(one.id).catch(showError),
         },
-        // The text would mix with what is in the message field.
-        ...(text !== null && client.drafts.get(roomId) === ""
-            ? [
-                  {
-                      id: "edit",
-                      label: "composer.editScheduled" as const,
-                      icon: <Pencil className="i" aria-hidden="true" />,
-                      run: () => void edit().catch(showError),
-                  },
-              ]
-            : []),
+        one.isEditable && {
+            id: "edit",
+            label: "composer.editScheduled",
+            icon: <Pencil className="i" aria-hidden="true" />,
+            run: () => editUnsent(client, one),
+        },
         {
             id: "delete",
             label: "composer.deleteScheduled",
             icon: <Trash2 className="i" aria-hidden="true" />,
             danger: true,
-            run: () => void scheduled.cancel(one.id).catch(showError),
+            run: () => void takeBack(one),
         },
     ];
+    const actions = all.filter((action) => action !== false);
+
     return (
         <li className="about">
             <Clock className="i s" aria-hidden="true" />
-            <span className="grow ell">
-                <b>{t("composer.sendsAt", { time: upcomingTime(one.sendAt, serverNow(), language) })}</b>{" "}
-                <span className="dim" dir="auto">
-                    {text}
-                </span>
-            </span>
+            <div className="grow">
+                <div className="ell">
+                    <b>{t("composer.sendsAt", { time })}</b>{" "}
+                    <span className="dim" dir="auto">
+                        {wordsOf(one.content ?? {})}
+                    </span>
+                </div>
+                {one.isOnDevice && <span className="xs dim">{t("composer.notScheduledYet")}</span>}
+            </div>
             <IconButton
                 label={t("composer.scheduledActions")}
                 aria-haspopup="menu"
-                onClick={(event) =>
-                    overlay.set({ kind: "menu", anchor: anchorAt(event.currentTarget), actions: actions() })
-                }
+                onClick={(event) => overlay.set({ kind: "menu", anchor: anchorAt(event.currentTarget), actions })}
             >
                 <Ellipsis className="i s" aria-hidden="true" />
             </IconButton>

@@ -9,7 +9,8 @@ import { useClient } from "../ClientContext.ts";
 import { AudioPlayer } from "../timeline/AudioMessage.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { RECORDING_MAX_MS, Recorder, type Recording } from "./recorder.ts";
-import { sendFile } from "./sendFiles.ts";
+import { fileMessage } from "./prepareFile.ts";
+import { sendMessage } from "./sendDraft.ts";
 import { addAttachments } from "./attachments.ts";
 
 const LIVE_BARS = 60;
@@ -26,7 +27,6 @@ export default function VoiceRecorder({ timeline, onDone }: { timeline: Timeline
     const done$ = useRef(onDone);
     done$.current = onDone;
     const { roomId, threadId } = timeline;
-    const stopped = useRef<Promise<Recording | null> | undefined>(undefined);
     /** The user has sent or discarded it. */
     const isSettled = useRef(false);
     const settle = (): void => {
@@ -45,8 +45,19 @@ export default function VoiceRecorder({ timeline, onDone }: { timeline: Timeline
         };
         Recorder.start((loud, ms) => setLive({ bars: loud.slice(-LIVE_BARS), ms })).then(
             (started) => {
-                if (gone) started.cancel();
-                else recorder.current = started;
+                if (gone) return started.cancel();
+
+                recorder.current = started;
+                // Whatever has ended it, the recording waits until it is sent or discarded.
+                void started.ended.then(async () => {
+                    if (!started.isStopped && !gone) toasts.show({ title: t("composer.microphoneEnded") });
+                    const recording = await started.stop();
+                    if (gone || isSettled.current) return;
+
+                    if (recording) return setDone({ ...recording, url: URL.createObjectURL(recording.blob) });
+                    toasts.show({ title: t("composer.nothingRecorded") });
+                    done$.current();
+                });
             },
             () => {
                 if (gone) return;
@@ -57,28 +68,20 @@ export default function VoiceRecorder({ timeline, onDone }: { timeline: Timeline
         return () => {
             gone = true;
             if (isSettled.current) recorder.current?.cancel();
-            else void (recorder.current?.stop() ?? stopped.current)?.then(keep);
+            else void recorder.current?.stop().then(keep);
             removeEventListener("beforeunload", warn);
             recorder.current = null;
         };
     }, [t, client, roomId, threadId]);
     useEffect(() => () => void (done && URL.revokeObjectURL(done.url)), [done]);
 
-    const stop = async (): Promise<Recording | null> => {
-        stopped.current = recorder.current?.stop();
-        const recording = (await stopped.current) ?? null;
-        recorder.current = null;
-        if (!recording) done$.current();
-        return recording;
-    };
-    const listen = (): void =>
-        void stop().then(
-            (recording) => recording && setDone({ ...recording, url: URL.createObjectURL(recording.blob) }),
-        );
+    const listen = (): void => void recorder.current?.stop();
     const send = async (): Promise<void> => {
-        const recording = done ?? (await stop());
-        if (!recording) return;
+        const recording = await recorder.current?.stop();
+        // The second of two presses finds it settled, and a closed chat has kept it as an attachment.
+        if (!recording || isSettled.current || !recorder.current) return;
         settle();
+
         const { blob, durationMs, waveform } = recording;
         const { name } = fileOf(recording, t("timeline.voice"));
         const duration = Math.round(durationMs);
@@ -87,19 +90,12 @@ export default function VoiceRecorder({ timeline, onDone }: { timeline: Timeline
             "org.matrix.msc1767.audio": { duration, waveform },
             "org.matrix.msc3245.voice": {},
         };
-        const marked = client.drafts.of(roomId, threadId).urgency;
-        const place = { roomId, threadId, reply: null, urgency: marked.getSnapshot() };
-        marked.set(null);
-        await sendFile(
+        const info = { mimetype: blob.type, size: blob.size, duration };
+        await sendMessage(
             client,
-            place,
-            blob,
-            name,
-            { msgtype: "m.audio", info: { mimetype: blob.type, size: blob.size, duration }, extra },
-            null,
-            null,
+            timeline,
+            fileMessage(name, { msgtype: "m.audio", info, extra, blob, thumbnail: null }, null),
         );
-        timeline.showOwnMessage();
     };
     useEffect(() => {
         if (live.ms > RECORDING_MAX_MS && !done && recorder.current) listen();

@@ -1,5 +1,5 @@
 /** Adds files to a draft, and names those that it cannot take. */
-import type { Attachment } from "../../client/messages/drafts.ts";
+import { type Attachment, isPhotoOrVideo } from "../../model/draft.ts";
 import { formatSize } from "../../model/files.ts";
 import { cleanName } from "../../model/names.ts";
 import type { WritableStore } from "../../model/store.ts";
@@ -7,10 +7,6 @@ import { toasts } from "../../design/Toasts.tsx";
 import { language, t } from "../../i18n/i18n.ts";
 
 const ATTACHMENTS_MAX = 50;
-
-export const isPhotoOrVideo = ({ type, name }: File): boolean =>
-    /^(image|video)\//.test(type) ||
-    /\.(hei[cf]|hif|avif|jxl|dng|cr[23]|nef|arw|raf|orf|rw2|mov|m2?ts|mkv)$/i.test(name);
 
 function refuse(title: string, files: readonly File[]): void {
     if (files.length > 0) toasts.show({ title, text: files.map((file) => cleanName(file.name, "file")).join(", ") });

@@ -1,8 +1,10 @@
 /** Prepares files for sending: removes metadata, and determines dimensions, duration and thumbnail. */
 import { encode } from "blurhash";
 import { stripPosition } from "../../model/stripPosition.ts";
-import type { PreparedFile } from "../../model/files.ts";
-import { isPhotoOrVideo } from "./attachments.ts";
+import type { Outgoing } from "../../client/messages/messages.ts";
+import type { Content } from "../../model/compose.ts";
+import { fileContent, type PreparedFile, safeFileName } from "../../model/files.ts";
+import { isPhotoOrVideo } from "../../model/draft.ts";
 import { logged, logFailure } from "../../model/failureLog.ts";
 import { reducedSize } from "./photoSize.ts";
 
@@ -18,6 +20,19 @@ export interface UploadableFile extends PreparedFile {
     /** The file without its metadata. */
     blob: Blob;
     thumbnail: Blob | null;
+}
+
+export function fileMessage(
+    name: string,
+    { blob, thumbnail, ...prepared }: UploadableFile,
+    caption: Content | null,
+): Outgoing {
+    const safe = safeFileName(name);
+    return {
+        type: "m.room.message",
+        content: fileContent(safe, prepared, caption),
+        file: { name: safe, blob, thumbnail },
+    };
 }
 
 type Drawable = ImageBitmap | HTMLVideoElement;

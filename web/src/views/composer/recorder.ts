@@ -1,4 +1,5 @@
 /** Records the microphone and its waveform. */
+import { logged } from "../../model/failureLog.ts";
 import { webmToOgg } from "../../model/ogg.ts";
 
 export interface Recording {
@@ -15,6 +16,9 @@ export const RECORDING_MAX_MS = 15 * 60_000;
 export class Recorder {
     readonly #chunks: Blob[] = [];
     readonly #loud: number[] = [];
+    /** Resolves when the recording has ended: by `stop`, or because the microphone is gone. */
+    readonly ended: Promise<void>;
+    #result: Promise<Recording | null> | undefined;
     #startedAt = 0;
     #timer: ReturnType<typeof setInterval> | undefined;
 
@@ -23,7 +27,10 @@ export class Recorder {
         private readonly media: MediaRecorder,
         private readonly context: AudioContext,
         private readonly onLoudness: (loud: readonly number[], ms: number) => void,
-    ) {}
+    ) {
+        this.ended = new Promise((resolve) => media.addEventListener("stop", () => resolve()));
+        for (const track of stream.getTracks()) track.addEventListener("ended", () => this.cancel());
+    }
 
     static async start(onLoudness: (loud: readonly number[], ms: number) => void): Promise<Recorder> {
         const stream = await navigator.mediaDevices.getUserMedia({
@@ -60,15 +67,26 @@ export class Recorder {
         clearInterval(this.#timer);
         if (this.media.state !== "inactive") this.media.stop();
         for (const track of this.stream.getTracks()) track.stop();
-        void this.context.close();
+        if (this.context.state !== "closed") void this.context.close().catch(logged("recorder"));
     }
 
-    async stop(): Promise<Recording | null> {
+    get isStopped(): boolean {
+        return this.#result !== undefined;
+    }
+
+    /** Every call returns the same recording. */
+    stop(): Promise<Recording | null> {
+        this.#result ??= this.#finish();
+        return this.#result;
+    }
+
+    async #finish(): Promise<Recording | null> {
         const durationMs = performance.now() - this.#startedAt;
-        const done = new Promise<void>((resolve) => (this.media.onstop = () => resolve()));
-        const type = this.media.mimeType;
         this.cancel();
-        await done;
+        await this.ended;
+
+        // A recorder that has stopped has forgotten its type.
+        const type = this.#chunks[0]?.type ?? "";
         const raw = new Blob(this.#chunks, { type: type.split(";")[0] ?? "" });
         const waveform = toWaveform(this.#loud);
         if (!raw.type.endsWith("webm")) return raw.size > 0 ? { blob: raw, durationMs, waveform } : null;

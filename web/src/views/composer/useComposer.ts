@@ -1,25 +1,36 @@
 /** The text in the message field: a draft, or the text of a message that is being edited. */
-import { useEffect, useRef, useState, type RefObject } from "react";
+import { useEffect, useMemo, useRef, useState, type RefObject } from "react";
+import { draftKey, isGone } from "../../client/messages/drafts.ts";
 import type { Timeline } from "../../client/timeline/timeline.ts";
-import type { Mention, Urgency } from "../../model/compose.ts";
-import type { MessageItem } from "../../model/timeline.ts";
 import { toasts } from "../../design/Toasts.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { t } from "../../i18n/i18n.ts";
+import type { Mention, Urgency } from "../../model/compose.ts";
+import { editableText, editOf } from "../../model/draft.ts";
+import { WritableStore } from "../../model/store.ts";
+import type { MessageItem } from "../../model/timeline.ts";
 import { useClient } from "../ClientContext.ts";
 import { checkContent } from "../contentChecks/gate.ts";
 import { errorMessage } from "../errorMessage.ts";
-import { messageCount } from "./longText.ts";
+import { sendDraft, trimmed } from "./sendDraft.ts";
 import { useMentions, type Mentions } from "./useMentions.ts";
 import { useTyping } from "./useTyping.ts";
-import { draftKey, type Attachment, type ComposerRelation } from "../../client/messages/drafts.ts";
-import { loadWithRetry } from "../../model/loadWithRetry.ts";
-import { showError } from "../showError.ts";
+
+/** The message that is answered or edited. */
+export interface ComposerRelation {
+    mode: "reply" | "edit";
+    roomId: string;
+    eventId: string;
+}
+
+const NO_MESSAGE = new WritableStore(null);
 
 export interface ComposerText {
     text: string;
     caret: number;
-    related: ComposerRelation;
+    related: ComposerRelation | null;
+    /** The message that is being edited, once it is loaded. */
+    edited: MessageItem | null;
     urgency: Urgency | null;
     setUrgency(urgency: Urgency | null): void;
     change(text: string, caret: number): void;
@@ -36,128 +47,101 @@ export interface ComposerText {
     schedule(at: number): Promise<void>;
 }
 
-/** The editable part of a message: its text or its caption. */
-function editableText({ content }: MessageItem): string {
-    if (content.type === "text") return content.style === "emote" ? `/me ${content.body}` : content.body;
-    return "caption" in content ? (content.caption ?? "") : "";
-}
-
 export function useComposer(timeline: Timeline, field: RefObject<HTMLTextAreaElement | null>): ComposerText {
     const client = useClient();
     const { roomId, threadId } = timeline;
     const key = draftKey(roomId, threadId);
-    const {
-        relation: cell,
-        urgency: urgencyCell,
-        preview: previewCell,
-        mentions: chosen,
-        files: tiles,
-    } = client.drafts.of(key);
-    const related = useStore(cell);
-    const urgency = useStore(urgencyCell);
-    const draft = useStore(client.drafts).get(key) ?? "";
-    const editing = related?.mode === "edit" ? related.item : null;
-    const written = editing ? (related?.text ?? editableText(editing)) : draft;
+    const parts = client.drafts.of(key);
+    const [edit, reply, urgency] = [useStore(parts.edit), useStore(parts.reply), useStore(parts.urgency)];
+    const [eventId, editedId] = [(edit ?? reply)?.eventId, edit?.eventId];
+    const related: ComposerRelation | null = eventId ? { mode: edit ? "edit" : "reply", roomId, eventId } : null;
+    const watched = useMemo(
+        () => (editedId ? client.messageSource.watch(roomId, editedId) : NO_MESSAGE),
+        [client, roomId, editedId],
+    );
+    const item = useStore<MessageItem | null | undefined>(watched) ?? null;
+
+    const draftText = useStore(client.drafts).get(key) ?? "";
+    const original = item ? editableText(item) : "";
+    const written = edit ? (edit.text ?? original) : draftText;
+    const text = trimmed(written);
     const [caret, move] = useState(written.length);
     const isChecking = useRef(false);
     const tell = useTyping(roomId);
-    const typed = useMentions(timeline, written, editing);
+    const typed = useMentions(timeline, written, item);
 
-    const relatedItem = related?.item;
     useEffect(() => {
-        if (relatedItem) field.current?.focus();
-    }, [relatedItem, related?.mode, field]);
+        if (editedId || reply) field.current?.focus();
+    }, [editedId, reply, field]);
 
     const change = (text: string, caret: number): void => {
         move(caret);
-        if (editing)
-            return cell.set({
-                mode: "edit",
-                item: editing,
-                text,
-                original: related?.original ?? client.messages.contentOf(roomId, editing),
-            });
+        if (edit) return parts.edit.set(editOf(edit.eventId, original, text));
+
         client.drafts.put(key, text);
         tell(text);
     };
-    // Indentation of the first line is preserved.
-    const text = written.replace(/^\s*\n/, "").trimEnd();
-    const reply = related?.mode === "reply" ? { eventId: related.item.eventId!, sender: related.item.sender.id } : null;
-    const clear = (): void => {
-        // The user may have continued to type during the check.
-        const now = client.drafts.get(key);
-        const rest = now.startsWith(written) ? now.slice(written.length) : now;
-        change(rest, rest.length);
-        if (rest === "") chosen.set([]);
-        if (cell.getSnapshot() === related) cell.set(null);
-        urgencyCell.set(null);
-        previewCell.set(null);
-    };
-    const saveEdit = (item: MessageItem, mentions: readonly Mention[]): void => {
-        const result = client.messages.edit(roomId, item, text, mentions, related?.original);
+    const saveEdit = (mentions: readonly Mention[]): void => {
+        const result = item ? client.messages.edit(roomId, item, text, mentions) : "offline";
         if (typeof result === "string")
             return void toasts.show({ title: t(result === "long" ? "composer.editLong" : errorMessage(result)) });
+
         client.drafts.handOver(result);
-        cell.set(null);
+        parts.edit.set(null);
     };
-    /** Attachments that were added during the check stay in the field. What fails returns to it. */
-    const sendMessage = async (checked: readonly Attachment[], mentions: readonly Mention[]): Promise<void> => {
-        const common = { mentions, reply, urgency };
-        const left = { text, files: [...checked] };
-        if (messageCount(client, text) === "file") {
-            const file = new File([text], t("composer.textFile"), { type: "text/plain" });
-            left.files.push({ id: crypto.randomUUID(), file, keepMetadata: false });
-            left.text = "";
-        }
-        tiles.set(tiles.getSnapshot().filter((tile) => !checked.some(({ id }) => id === tile.id)));
-        timeline.showOwnMessage();
-        try {
-            const preview = previewCell.getSnapshot();
-            if (left.files.length === 0)
-                return await client.messages.sendText(roomId, { ...common, text, thread: threadId, preview });
-            const { sendFiles } = await loadWithRetry(() => import("./sendFiles.ts"));
-            await sendFiles(client, left, { ...common, roomId, threadId });
-        } catch (error) {
-            showError(error);
-            client.drafts.append(key, left.text);
-            tiles.set([...left.files, ...tiles.getSnapshot()]);
-        }
+    const keepAsDraft = (): void => {
+        client.drafts.append(key, text);
+        parts.edit.set(null);
+        toasts.show({ title: t("composer.editGone") });
     };
+    /** The user may have continued to type during the check. */
+    const afterSending = (): void => change(client.drafts.get(key), client.drafts.get(key).length);
+
     return {
         text: written,
         caret,
         related,
+        edited: item,
         urgency,
-        setUrgency: (how) => urgencyCell.set(how),
+        setUrgency: (how) => parts.urgency.set(how),
         change,
         move,
         mentions: typed,
-        mention: (one) => chosen.set([...chosen.getSnapshot().filter(({ name }) => name !== one.name), one]),
-        cancel: () => cell.set(null),
+        mention: (one) =>
+            parts.mentions.set([...parts.mentions.getSnapshot().filter(({ name }) => name !== one.name), one]),
+        cancel: () => (edit ? parts.edit : parts.reply).set(null),
         editLast: () => {
             const { items, hasNewer } = timeline.getSnapshot();
-            const last = items.findLast(
-                (item) => item.kind === "message" && item.own && item.content.type !== "deleted",
-            );
+            const last = items.findLast((one) => one.kind === "message" && one.own && one.content.type !== "deleted");
             // A newer message is on its way, and may not be in the timeline yet.
             const isSending = client.outbox
                 .getSnapshot()
-                .some((item) => item.roomId === roomId && "body" in item.content && item.eventId !== last?.eventId);
+                .some(
+                    (one) =>
+                        one.roomId === roomId && !one.sendAt && "body" in one.content && one.eventId !== last?.eventId,
+                );
             if (related || hasNewer || isSending || client.drafts.leaving.getSnapshot() > 0) return false;
-            if (last?.kind !== "message" || !client.messages.permissions(roomId, last).edit) return false;
-            cell.set({ mode: "edit", item: last });
+            if (last?.kind !== "message" || !last.eventId || !client.messages.permissions(roomId, last).edit)
+                return false;
+            parts.edit.set({ eventId: last.eventId });
             return true;
         },
         send: (command) => {
-            const files = editing ? [] : tiles.getSnapshot();
-            if (isChecking.current || (text === "" && (editing ? !("file" in editing.content) : files.length === 0)))
-                return;
-            if (editing && text === editableText(editing)) return cell.set(null);
+            const draft = client.drafts.read(key);
+            const files = edit ? [] : draft.files;
+            const hasFile = edit ? item && "file" in item.content : files.length > 0;
+            if (isChecking.current || (text === "" && !hasFile)) return;
+            if (edit && isGone(client.messageSource, roomId, edit.eventId)) return keepAsDraft();
+            if (edit && text === original) return parts.edit.set(null);
+
             const finish = (mentions: readonly Mention[]): void => {
-                if (editing) return saveEdit(editing, mentions);
-                if (command) command();
-                else client.drafts.handOver(sendMessage(files, mentions));
-                clear();
+                if (edit) return saveEdit(mentions);
+
+                if (command) {
+                    command();
+                    client.drafts.remove(key, draft);
+                } else void sendDraft(client, timeline, { ...draft, mentions });
+                afterSending();
             };
             const result = checkContent(client, { to: [roomId], texts: [text], files, isExternal: !!command });
             const settled = command ? [] : typed.settle();
@@ -169,14 +153,13 @@ export function useComposer(timeline: Timeline, field: RefObject<HTMLTextAreaEle
                 if (isAllowed && mentions) finish(mentions);
             });
         },
-        schedule: async (at) => {
+        schedule: async (sendAt) => {
+            const draft = { ...client.drafts.read(key), files: [] };
             const mentions = (await checkContent(client, { to: [roomId], texts: [text] })) && (await typed.settle());
             if (!mentions) return;
-            const preview = previewCell.getSnapshot();
-            const draft = { text, mentions, reply, thread: threadId, urgency, preview };
-            const { scheduledMessagesOf } = await import("../../client/messages/scheduledMessages.ts");
-            await scheduledMessagesOf(client).schedule(roomId, client.messages.textContents(roomId, draft), at);
-            clear();
+
+            await sendDraft(client, timeline, { ...draft, text: written, mentions }, { sendAt });
+            afterSending();
         },
     };
 }

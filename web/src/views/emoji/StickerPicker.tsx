@@ -1,11 +1,10 @@
 /** The stickers of a room by pack, with a search. Choosing one sends it. */
 import { useState } from "react";
-import { sendSticker } from "../../client/messages/stickers.ts";
-import type { ImagePack, PackImage } from "../../model/imagePacks.ts";
+import { type ImagePack, type PackImage, stickerContent } from "../../model/imagePacks.ts";
 import { matcherOf } from "../../model/folding.ts";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
-import { showError } from "../showError.ts";
+import { sendMessage } from "../composer/sendDraft.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { SearchGrid } from "./SearchGrid.tsx";
 import "./stickers.css";
@@ -36,12 +35,7 @@ export default function StickerPicker({ packs, place, onSent }: Props) {
         })
         .filter((pack) => pack.images.length > 0);
     const send = (image: PackImage): void => {
-        const about = client.drafts.of(place.roomId, place.threadId).relation;
-        const answered = about.getSnapshot()?.mode === "reply" ? about.getSnapshot()?.item : null;
-        const reply = answered?.eventId ? { eventId: answered.eventId, sender: answered.sender.id } : null;
-        void sendSticker(client, place, image, reply).catch(showError);
-        if (reply) about.set(null);
-        client.timeline(place.roomId, place.threadId).showOwnMessage();
+        void sendMessage(client, place, { type: "m.sticker", content: stickerContent(image) });
         onSent();
     };
     const [first] = shown;

@@ -30,6 +30,8 @@ const OfflineBars = lazy(() =>
     language.loadNamespace("alerts").then(() => import("../alerts/offline/OfflineBars.tsx")),
 );
 
+const RefusedMessages = lazy(() => import("./RefusedMessages.tsx"));
+
 const TourBar = lazy(() => import("../tour/load.ts").then((file) => file.loadBar()));
 
 export function BannerSlot() {
@@ -55,6 +57,9 @@ export function BannerSlot() {
             <CriticalMessages />
             <ErrorBoundary of="layer">
                 <Suspense fallback={null}>{opened && <OfflineBars />}</Suspense>
+            </ErrorBoundary>
+            <ErrorBoundary of="layer">
+                <Suspense fallback={null}>{opened && <RefusedMessages />}</Suspense>
             </ErrorBoundary>
             <div role="alert">
                 <ErrorBoundary of="layer">

@@ -1,5 +1,6 @@
 /** Asks before signing out, and warns if messages would be lost with this device. */
-import { useState } from "react";
+import { useEffect, useState } from "react";
+import { logged } from "../../model/failureLog.ts";
 import { signInUnlocks } from "../../model/keyStatus.ts";
 import { Button } from "../../design/Button.tsx";
 import { Dialog } from "../../design/Dialog.tsx";
@@ -16,7 +17,17 @@ export default function SignOutDialog({ onClose }: { onClose: () => void }) {
     const { state, otherDevices, recoveryKeyOpensBackup } = useStore(client.security);
     const locks = useStore(client.keyring.unlocking);
     const [saving, setSaving] = useState<"busy" | "failed" | null>(null);
-    const hasUnsent = useUnsent().length > 0;
+    // Deletions leave at once, and are only listed if that fails.
+    const [isDeleting, setDeleting] = useState(client.outbox.hasOpenDeletions);
+    useEffect(() => {
+        void client.outbox
+            .sendDeletions()
+            .catch(logged("SignOutDialog"))
+            .then(() => setDeleting(false));
+    }, [client]);
+    const unsent = useUnsent();
+    const hasUnsent = unsent.length > 0 && !isDeleting;
+    const losesText = hasUnsent && unsent.some(({ isDeletion }) => !isDeletion);
     const bySignIn = signInUnlocks(locks);
     // This is the last device, and nothing else can decrypt the messages.
     const last =
@@ -45,14 +56,14 @@ export default function SignOutDialog({ onClose }: { onClose: () => void }) {
                     <Button
                         variant="outline-critical"
                         className="critical"
-                        disabled={saving === "busy"}
-                        busy={saving === "busy"}
+                        disabled={saving === "busy" || isDeleting}
+                        busy={saving === "busy" || isDeleting}
                         onClick={() => void signOut()}
                     >
                         {t(
-                            hasUnsent
+                            losesText
                                 ? "security.discardUnsent"
-                                : saving === "failed"
+                                : saving === "failed" || hasUnsent
                                   ? "security.signOutAnyway"
                                   : "shell.signOut",
                         )}

@@ -19,15 +19,25 @@ export function UnsentList() {
     const t = useTranslation();
     const { rooms } = useClient();
     const unsent = useUnsent();
+    const deletions = unsent.filter(({ isDeletion }) => isDeletion);
+    const others = unsent.filter(({ isDeletion }) => !isDeletion);
     return (
         <>
-            <p className="notice urgent" role="alert">
-                {t("security.unsent", { number: unsent.length })}
-            </p>
-            {unsent.slice(0, SHOWN_MAX).map(({ key, text, isOnItsWay }, index) => (
+            {deletions.length > 0 && (
+                <p className="notice urgent" role="alert">
+                    {t("composer.unsentDeletions", { count: deletions.length })}
+                </p>
+            )}
+            {others.length > 0 && (
+                <p className="notice urgent" role="alert">
+                    {t("security.unsent", { number: others.length })}
+                </p>
+            )}
+            {[...deletions, ...others].slice(0, SHOWN_MAX).map(({ key, text, isOnItsWay, isDeletion }, index) => (
                 <p key={index} className="ell">
                     <Name of={rooms.find(key.split(" ")[0]!)?.name ?? ""} className="b" />{" "}
-                    {isOnItsWay && <span className="tag">{t("timeline.sending")}</span>} <bdi>{text.slice(0, 100)}</bdi>
+                    {isOnItsWay && <span className="tag">{t("timeline.sending")}</span>}{" "}
+                    <bdi>{isDeletion ? t("composer.deletion") : text.slice(0, 100)}</bdi>
                 </p>
             ))}
         </>

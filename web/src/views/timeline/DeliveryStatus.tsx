@@ -1,6 +1,6 @@
 /** The delivery status of the user's own messages. */
 import { Check, CheckCheck, CircleAlert, Clock, LoaderCircle, Lock } from "lucide-react";
-import { useEffect, useState } from "react";
+import { useEffect, useState, useSyncExternalStore } from "react";
 import { lostMessages } from "../../client/messages/lostMessages.ts";
 import type { MessageItem } from "../../model/timeline.ts";
 import { Button } from "../../design/Button.tsx";
@@ -10,7 +10,11 @@ import { errorMessage } from "../errorMessage.ts";
 import { useRoom } from "../rooms/useRoom.ts";
 import { useRoomId } from "../state/RoomIdContext.ts";
 import { useTranslation } from "../useTranslation.ts";
-import { draftKey } from "../../client/messages/drafts.ts";
+import type { PendingEvent } from "../../client/messages/outbox.ts";
+import { DELETION } from "../../continuity/outbox/item.ts";
+import { relationsOf } from "../../model/sendingMarks.ts";
+import { editUnsent, takeBack, unsentEvent } from "../takeBack.ts";
+import { showError } from "../showError.ts";
 
 const SENDING_SHOWN_AFTER_MS = 1000;
 
@@ -68,12 +72,64 @@ export function DeliveryMark({ item }: { item: MessageItem }) {
     }
 }
 
+/** What the outbox has for a row: the message itself, or its latest edit or deletion. */
+function usePending({ txnId, eventId }: MessageItem): PendingEvent | undefined {
+    const { outbox } = useClient();
+    const concerns = (one: PendingEvent): boolean =>
+        eventId ? one.content.redacts === eventId || relationsOf(one.content).edits === eventId : one.txnId === txnId;
+
+    return useSyncExternalStore(outbox.subscribe, () => outbox.getSnapshot().findLast(concerns));
+}
+
+function PendingLine({ pending }: { pending: PendingEvent }) {
+    const t = useTranslation();
+    const client = useClient();
+    const unsent = unsentEvent(client, pending);
+    const isDeletion = pending.type === DELETION;
+    const isEdit = relationsOf(pending.content).edits !== null;
+
+    const button = (label: string, run: () => unknown) => (
+        <Button variant="plain" size="small" onClick={() => void run()}>
+            {label}
+        </Button>
+    );
+    const edit = unsent.isEditable && button(t("timeline.edit"), () => editUnsent(client, unsent));
+
+    if (pending.state === "refused")
+        return (
+            <div className="st critical" role="alert">
+                <CircleAlert className="i s" aria-hidden="true" />{" "}
+                {t(isDeletion ? "composer.notDeleted" : isEdit ? "composer.notEdited" : "timeline.refused", {
+                    reason: t(errorMessage(pending.refusal)),
+                })}
+                {button(t("timeline.again"), () => client.outbox.retry(pending.txnId).catch(showError))}
+                {edit}
+                {button(t(isDeletion || isEdit ? "composer.discard" : "timeline.delete"), () => takeBack(unsent))}
+            </div>
+        );
+    if (pending.state === "waiting")
+        return (
+            <div className="st offline">
+                <Clock className="i s" aria-hidden="true" />{" "}
+                {t(isDeletion ? "composer.deletionWaits" : "timeline.waiting")}
+                {edit}
+                {!isDeletion && button(t("timeline.doNotSend"), () => takeBack(unsent))}
+            </div>
+        );
+    if (pending.attachments.length > 0)
+        return <div className="st">{button(t("timeline.cancelUpload"), () => takeBack(unsent))}</div>;
+
+    return isDeletion ? null : <KeyProgress />;
+}
+
 /** The status below messages that are not just sent. */
 export function DeliveryLine({ item, last }: { item: MessageItem; last: boolean }) {
     const t = useTranslation();
     const client = useClient();
     const roomId = useRoomId();
     const isLost = useIsLost(item);
+    const pending = usePending(item);
+    if (pending && pending.state !== "sent") return <PendingLine pending={pending} />;
     if (!item.own || item.content.type === "deleted") return null;
     if (isLost)
         return (
@@ -81,52 +137,6 @@ export function DeliveryLine({ item, last }: { item: MessageItem; last: boolean 
                 <CircleAlert className="i s" aria-hidden="true" /> {t("timeline.lost")}
             </div>
         );
-    if (item.state === "waiting" && item.txnId) {
-        const drop = (edit: boolean): void => {
-            void client.outbox.discard(item.txnId!).then((dropped) => {
-                const body = dropped?.content.body;
-                if (!edit || typeof body !== "string") return;
-                client.drafts.append(draftKey(roomId, item.threadRoot), body);
-                [...document.querySelectorAll<HTMLElement>(".cmp textarea")].at(item.threadRoot ? -1 : 0)?.focus();
-            });
-        };
-        return (
-            <div className="st offline">
-                <Clock className="i s" aria-hidden="true" /> {t("timeline.waiting")}
-                {item.content.type === "text" && (
-                    <Button variant="plain" size="small" onClick={() => drop(true)}>
-                        {t("timeline.edit")}
-                    </Button>
-                )}
-                <Button variant="plain" size="small" onClick={() => drop(false)}>
-                    {t("timeline.doNotSend")}
-                </Button>
-            </div>
-        );
-    }
-    if (item.state === "sending" && item.progress !== null)
-        return (
-            <div className="st">
-                <Button variant="plain" size="small" onClick={() => void client.outbox.discard(item.txnId!)}>
-                    {t("timeline.cancelUpload")}
-                </Button>
-            </div>
-        );
-    if (item.state === "sending") return <KeyProgress />;
-    if (item.state === "refused" && item.txnId) {
-        return (
-            <div className="st critical" role="alert">
-                <CircleAlert className="i s" aria-hidden="true" />{" "}
-                {t("timeline.refused", { reason: t(errorMessage(item.refusal)) })}
-                <Button variant="plain" size="small" onClick={() => client.outbox.retry(item.txnId!)}>
-                    {t("timeline.again")}
-                </Button>
-                <Button variant="plain" size="small" onClick={() => void client.outbox.discard(item.txnId!)}>
-                    {t("timeline.delete")}
-                </Button>
-            </div>
-        );
-    }
     const [unable, ...others] = last ? (item.unreadableFor ?? []) : [];
     if (unable) {
         const name = client.messages.nameOf(roomId, unable);

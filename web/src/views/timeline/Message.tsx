@@ -27,6 +27,7 @@ import { ThreadLine } from "./ThreadLine.tsx";
 import { useSwipeToReply } from "./useSwipeToReply.ts";
 import { SiteTag } from "../sites/SiteTag.tsx";
 import { UrgencyMark } from "./UrgencyMark.tsx";
+import { WrittenPlace } from "./WrittenPlace.tsx";
 
 interface Props {
     item: MessageItem;
@@ -201,6 +202,7 @@ export const Message = memo(function Message({ item, first, last, timeline, hit 
                 )}
                 {item.edited && <span className="xs dim"> {t("timeline.edited")}</span>}
                 {item.arrivedAt && <LateArrival sentAt={item.at} arrivedAt={item.arrivedAt} />}
+                {item.marks && <WrittenPlace item={item} timeline={timeline} />}
                 {item.encrypted && item.eventId && <MessageShield roomId={timeline.roomId} eventId={item.eventId} />}
                 {item.bypassesEncryption && !isArchiveNotice && <UnencryptedShield />}
                 <Reactions item={item} timeline={timeline} />

@@ -27,6 +27,7 @@ import { formatRoute } from "../../model/route.ts";
 import type { MessageItem } from "../../model/timeline.ts";
 import { toasts } from "../../design/Toasts.tsx";
 import { t } from "../../i18n/i18n.ts";
+import { takeBack } from "../takeBack.ts";
 import { openReport, showPerson } from "../people/personStore.ts";
 import { showError } from "../showError.ts";
 import { router } from "../router.ts";
@@ -62,10 +63,12 @@ export function actionsFor(client: AlphornClient, timeline: Timeline, item: Mess
     if (id === null || deleted) return [];
     const pinned = client.messages.pinned(roomId).includes(id);
     const locked = item.content.type === "locked";
-    const about = client.drafts.of(roomId, threadId).relation;
+    const { reply, edit } = client.drafts.of(roomId, threadId);
     const relate = (mode: "reply" | "edit"): void => {
-        if (about.getSnapshot()?.text) toasts.show({ title: t("composer.finishEdit") });
-        else about.set({ mode, item });
+        if (edit.getSnapshot()?.text) return toasts.show({ title: t("composer.finishEdit") });
+
+        edit.set(mode === "edit" ? { eventId: id } : null);
+        if (mode === "reply") reply.set({ eventId: id, sender: item.sender.id });
     };
     const saved = savedMessagesOf(client);
     const incident = incidentOf(client, roomId);
@@ -174,7 +177,7 @@ export function actionsFor(client: AlphornClient, timeline: Timeline, item: Mess
             icon: icon(Trash2),
             key: "Delete",
             danger: true,
-            run: () => deleteMessage(client, roomId, id),
+            run: () => client.drafts.handOver(deleteMessage(client, roomId, id).catch(showError)),
         },
     ];
     return all.filter((one): one is Action => one !== false);
@@ -185,8 +188,10 @@ function messageLink(room: string, event: string): string {
     return new URL(formatRoute({ page: "chats", room, event }), location.origin).href;
 }
 
-/** Hides the message immediately, and deletes it after six seconds, unless the user undoes it. */
-function deleteMessage(client: AlphornClient, roomId: string, eventId: string): void {
-    const undo = client.messages.redactAfter(roomId, eventId, UNDO_MS);
+/** The outbox holds the deletion for as long as the user can undo it. */
+async function deleteMessage(client: AlphornClient, roomId: string, eventId: string): Promise<void> {
+    const txnId = await client.messages.redact(roomId, eventId, UNDO_MS);
+    const undo = (): void => void takeBack({ cancel: () => client.outbox.discard(txnId) }, t("composer.tooLateToUndo"));
+
     toasts.show({ title: t("timeline.messageDeleted"), action: { label: t("timeline.undo"), run: undo } });
 }

@@ -1,0 +1,106 @@
+/** Everything that a composer holds for one message, and how a message becomes that again. Pure. */
+import { type ComposedPreview, type Content, type ReplyTo, type Urgency, urgencyOf } from "./compose.ts";
+import { LINK_PREVIEWS } from "./linkPreview.ts";
+import { type Mention, mentionedIds, ROOM } from "./mentions.ts";
+import { linksIn } from "./permalink.ts";
+import { relationsOf } from "./sendingMarks.ts";
+import type { MessageItem } from "./timeline.ts";
+
+export interface Attachment {
+    id: string;
+    file: File;
+    /** Sent unchanged: in full size, and with location, time and camera. */
+    keepMetadata: boolean;
+}
+
+export const isPhotoOrVideo = ({ type, name }: File): boolean =>
+    /^(image|video)\//.test(type) ||
+    /\.(hei[cf]|hif|avif|jxl|dng|cr[23]|nef|arw|raf|orf|rw2|mov|m2?ts|mkv)$/i.test(name);
+
+/** Each room and each thread has a composer. */
+export interface Place {
+    roomId: string;
+    threadId: string | null;
+}
+
+export interface Draft {
+    text: string;
+    mentions: readonly Mention[];
+    reply: ReplyTo | null;
+    urgency: Urgency | null;
+    preview: ComposedPreview | null;
+    files: readonly Attachment[];
+}
+
+/** The message that is being edited. Until its text is changed, the field shows the message itself. */
+export interface Edit {
+    eventId: string;
+    text?: string;
+    /** The user has typed something, and has not only removed words of the message. */
+    hasOwnWords?: boolean;
+}
+
+const MENTION_LINK = /<a href="https:\/\/matrix\.to\/#\/(@[^"]+)">@([^<]+)<\/a>/g;
+const ESCAPED: Record<string, string> = { "&amp;": "&", "&lt;": "<", "&gt;": ">", "&quot;": '"' };
+
+const unescaped = (html: string): string => html.replace(/&[#\w]+;/g, (entity) => ESCAPED[entity] ?? entity);
+
+/** The draft of a message that this user has written, without its file. */
+export function draftOf(content: Content, me: string): Draft {
+    const isUncaptioned = content.filename === content.body;
+    const body = typeof content.body === "string" && !isUncaptioned ? content.body : "";
+
+    const mentions = Array.from(
+        String(content.formatted_body ?? "").matchAll(MENTION_LINK),
+        ([, id = "", name = ""]) => ({
+            id: decodeURIComponent(unescaped(id)),
+            name: unescaped(name),
+        }),
+    );
+    if ((content["m.mentions"] as { room?: unknown } | undefined)?.room === true)
+        mentions.push({ id: ROOM, name: "room" });
+
+    // A reply mentions the author of the original after those whom its text names.
+    const { replyTo } = relationsOf(content);
+    const sender = mentionedIds(content).find((id) => !mentions.some((mention) => mention.id === id)) ?? me;
+
+    const previews = content[LINK_PREVIEWS];
+    const url = linksIn(body)[0]?.text;
+
+    return {
+        text: content.msgtype === "m.emote" ? `/me ${body}` : body,
+        mentions,
+        reply: replyTo ? { eventId: replyTo, sender } : null,
+        urgency: urgencyOf(content),
+        preview: url && Array.isArray(previews) ? { url, content: (previews[0] as Content | undefined) ?? null } : null,
+        files: [],
+    };
+}
+
+/** The words of any event that this user has written: a text, an edit, a poll, a file's name, or a reaction. */
+export function wordsOf(content: Content): string {
+    const edited = (content["m.new_content"] as Content | undefined)?.body;
+    const reaction = (content["m.relates_to"] as Content | undefined)?.key;
+    const words = edited ?? content.body ?? content["org.matrix.msc1767.text"] ?? reaction;
+
+    return typeof words === "string" ? words : "";
+}
+
+/** The editable part of a message: its text or its caption. */
+export function editableText({ content }: MessageItem): string {
+    if (content.type === "text") return content.style === "emote" ? `/me ${content.body}` : content.body;
+    return "caption" in content ? (content.caption ?? "") : "";
+}
+
+/** The edit of a message whose field contains `text`. */
+export function editOf(eventId: string, original: string, text: string): Edit {
+    if (text === original) return { eventId };
+
+    // Is `text` a subsequence of the original? White space is no word.
+    let from = 0;
+    for (const character of text.replace(/\s/g, "")) {
+        from = original.indexOf(character, from) + 1;
+        if (from === 0) return { eventId, text, hasOwnWords: true };
+    }
+    return { eventId, text };
+}

@@ -1,0 +1,111 @@
+import "fake-indexeddb/auto";
+import { IDBFactory } from "fake-indexeddb";
+import { beforeEach, expect, test } from "vitest";
+import { Drafts } from "../src/client/messages/drafts.ts";
+import { Vault } from "../src/client/session/vault.ts";
+import { messageContent } from "../src/model/compose.ts";
+import { type Draft, draftOf, editOf } from "../src/model/draft.ts";
+import { WritableStore } from "../src/model/store.ts";
+import type { MessageItem } from "../src/model/timeline.ts";
+
+const [ME, BEN] = ["@anna:x", "@ben:x"];
+const DIAGNOSIS = "Mr Amsler has hepatitis";
+const message = { eventId: "$1", sender: { id: BEN }, content: { type: "text", body: DIAGNOSIS } } as MessageItem;
+
+let vault: Vault;
+beforeEach(async () => {
+    globalThis.indexedDB = new IDBFactory();
+    vault = await Vault.open();
+});
+
+const stored = async () => JSON.stringify(await Promise.all((await vault.names()).map((name) => vault.get(name))));
+
+const whole: Draft = {
+    text: "/me asks @Zoë <&> Roux and @room about **https://example.org/dose**",
+    mentions: [
+        { id: "@zoe+1:x", name: "Zoë <&> Roux" },
+        { id: "@room", name: "room" },
+    ],
+    reply: { eventId: "$1", sender: BEN },
+    urgency: "critical",
+    preview: { url: "https://example.org/dose", content: null },
+    files: [],
+};
+
+test("a message becomes the draft that it was", () => {
+    const thread = { root: "$root", last: "$last" };
+    const plain = { ...whole, text: "Yes", mentions: [], reply: null, urgency: null, preview: null };
+
+    for (const draft of [{ ...whole, text: whole.text.replaceAll("**", "") }, plain])
+        for (const place of [null, thread])
+            expect(draftOf(messageContent({ ...draft, thread: place, me: ME }), ME)).toEqual(draft);
+});
+
+test("sending empties a draft but for what was added since, and a returned one is whole after a reload", async () => {
+    const drafts = await Drafts.open(vault);
+    drafts.restore("!r", whole);
+    await drafts.flush();
+    expect((await Drafts.open(vault)).read("!r")).toEqual(whole);
+
+    const sent = drafts.read("!r");
+    drafts.put("!r", `${whole.text}next`);
+    drafts.of("!r").reply.set({ eventId: "$2", sender: BEN });
+    drafts.remove("!r", sent);
+    expect(drafts.read("!r")).toMatchObject({ text: "next", reply: { eventId: "$2" }, urgency: null, preview: null });
+});
+
+test("drafts of version 1.2 lose their copy of the message when they are opened", async () => {
+    const original = { msgtype: "m.text", body: DIAGNOSIS };
+    await vault.put("draft/!reply", "Since when?");
+    await vault.put("draft-parts/!reply", { relation: { mode: "reply", item: message }, urgency: "urgent" });
+    await vault.put("draft-parts/!begun", { relation: { mode: "edit", item: message, text: DIAGNOSIS, original } });
+    await vault.put("draft-parts/!edit", { relation: { mode: "edit", item: message, text: "Wrong chat", original } });
+
+    await Drafts.open(vault);
+    expect(await stored()).not.toContain("Amsler");
+
+    const drafts = await Drafts.open(vault);
+    expect(drafts.read("!reply")).toMatchObject({
+        text: "Since when?",
+        reply: { eventId: "$1", sender: BEN },
+        urgency: "urgent",
+    });
+    expect(drafts.of("!begun").edit.getSnapshot()).toEqual({ eventId: "$1" });
+    expect(drafts.of("!edit").edit.getSnapshot()).toEqual({ eventId: "$1", text: "Wrong chat", hasOwnWords: true });
+});
+
+test.each([null, { ...message, content: { type: "deleted", by: null } } as MessageItem])(
+    "an edit ends with its message, unless the person has typed something",
+    async (gone) => {
+        const before = await Drafts.open(vault);
+        before.of("!shortened").edit.set(editOf("$1", DIAGNOSIS, "Amsler has hepatitis"));
+        before.of("!typed").edit.set(editOf("$1", DIAGNOSIS, "Ask the ward"));
+        await before.flush();
+
+        const [drafts, present] = [
+            await Drafts.open(vault),
+            new WritableStore<MessageItem | null | undefined>(undefined),
+        ];
+        drafts.followMessages({ watch: () => present, peek: present.getSnapshot });
+        drafts.of("!begun").edit.set({ eventId: "$1" });
+        present.set(message);
+        expect(drafts.of("!shortened").edit.getSnapshot()?.text).toBe("Amsler has hepatitis");
+
+        present.set(gone);
+        await drafts.flush();
+        expect(drafts.of("!begun").edit.getSnapshot()).toBeNull();
+        expect(await stored()).not.toContain("Amsler");
+        expect(await stored()).toContain("Ask the ward");
+    },
+);
+
+test("a file that cannot be read does not keep the rest of a draft from being stored", async () => {
+    const file = new File(["old"], "plan.txt");
+    file.arrayBuffer = () => Promise.reject(new DOMException("changed", "NotReadableError"));
+    const drafts = await Drafts.open(vault);
+    drafts.restore("!r", { ...whole, files: [{ id: "f", file, keepMetadata: false }] });
+
+    await drafts.flush();
+    expect(drafts.isUnsaved).toBe(false);
+    expect((await Drafts.open(vault)).read("!r")).toEqual(whole);
+});
