@@ -272,6 +272,7 @@ export const topics: StaffTopics = {
             "Um nur zu sehen, was Sie betrifft, wählen Sie über der Chatliste {rooms.mentions} und dann eine Nachricht.",
         ],
         notes: [
+            "Ein Stift bedeutet, dass eine Nachricht korrigiert wurde, nachdem Sie sie gelesen hatten. {timeline.toCorrection} über dem Eingabefeld führt zu ihr.",
             "Eine Nachricht gilt als gelesen, sobald sie oder eine spätere auf Ihrem Bildschirm war. Antworten in einem Thread bleiben ungelesen, bis Sie den Thread öffnen.",
             "Eine Zahl mit Pluszeichen, etwa 99+, bedeutet, dass es mehr sein können. Die älteren Nachrichten dieses Chats wurden nicht auf Erwähnungen geprüft.",
             "Nach den Ferien können Sie im Menü {shell.chats} den Eintrag {messages.readAll} wählen.",

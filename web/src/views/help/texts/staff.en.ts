@@ -267,6 +267,7 @@ export const topics: StaffTopics = {
             "To see only what concerns you, select {rooms.mentions} above the list of chats, then a message.",
         ],
         notes: [
+            "A pencil means that a message was corrected after you had read it. {timeline.toCorrection} above the message field leads to it.",
             "A message counts as read once it, or a later one, has been on your screen. Replies in a thread stay unread until you open the thread.",
             "A number with a plus, such as 99+, means that there may be more. The older messages of that chat haven’t been checked for mentions.",
             "After a holiday, you can choose {messages.readAll} in the {shell.chats} menu.",

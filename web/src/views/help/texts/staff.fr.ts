@@ -271,6 +271,7 @@ export const topics: StaffTopics = {
             "Pour ne voir que ce qui vous concerne, sélectionnez {rooms.mentions} au-dessus de la liste des discussions, puis un message.",
         ],
         notes: [
+            "Un crayon signifie qu’un message a été corrigé après votre lecture. {timeline.toCorrection}, au-dessus du champ de saisie, vous y mène.",
             "Un message est considéré comme lu dès que vous l’avez vu à l’écran, lui ou un message plus récent. Les réponses d’un fil restent non lues tant que vous n’ouvrez pas ce fil.",
             "Un nombre suivi d’un plus, comme 99+, signifie qu’il peut y en avoir davantage. Les mentions n’ont pas été recherchées dans les messages plus anciens de cette discussion.",
             "Au retour des vacances, vous pouvez choisir {messages.readAll} dans le menu {shell.chats}.",

@@ -268,6 +268,7 @@ export const topics: StaffTopics = {
             "Per vedere solo ciò che ti riguarda, seleziona {rooms.mentions} sopra l’elenco delle chat, poi un messaggio.",
         ],
         notes: [
+            "Una matita indica che un messaggio è stato corretto dopo che l’avevi letto. Per raggiungerlo, usa {timeline.toCorrection} sopra il campo del messaggio.",
             "Un messaggio risulta letto quando è comparso sul tuo schermo, o quando ne è comparso uno successivo. Le risposte in un thread restano non lette finché non apri il thread.",
             "Un numero con un più, come 99+, significa che potrebbero essercene altri. Nei messaggi più vecchi di quella chat non sono state cercate le menzioni.",
             "Dopo le vacanze puoi scegliere {messages.readAll} nel menu {shell.chats}.",
