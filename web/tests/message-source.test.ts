@@ -132,6 +132,8 @@ describe.each([
         outbox.set(waiting("m.room.message", { "m.new_content": corrected, "m.relates_to": relation }));
         expect(text()).toBe("2500 IU");
 
+        expect(room.messageSource.presentEvent(ROOM, "$0")?.content).toEqual(corrected);
+
         outbox.set(waiting("m.room.redaction", { redacts: "$0" }));
         expect(text()).toBe("deleted");
 
@@ -262,6 +264,6 @@ test("a correction notifies with its new text, unless its message is still unrea
 
     await expect
         .poll(() => heard.at(-1))
-        .toMatchObject({ eventId: "$5", isEdited: true, preview: { text: "2500 IU" } });
+        .toMatchObject({ eventId: "$5", editedAt: expect.any(Number), preview: { text: "2500 IU" } });
     expect(heard).toHaveLength(2);
 });

@@ -8,7 +8,10 @@ export interface IncomingMessage {
     roomName: string;
     eventId: string;
     at: number;
-    isEdited?: boolean;
+    /** The time of its latest edit. */
+    editedAt?: number;
+    /** When the lifetime of its room ends it. */
+    expiresAt?: number;
     /** The first message of its thread. */
     threadId?: string | null;
     sender: { id: string; name: string };

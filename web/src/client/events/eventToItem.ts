@@ -23,7 +23,7 @@ import { priorityOf } from "./priority.ts";
 import { APPROVAL_FIELD, withoutTextTricks } from "../../model/timeline.ts";
 import type { PendingChanges } from "./pendingChanges.ts";
 import { hasExpired, presentForm, type PresentForm } from "./presentForm.ts";
-import { withoutReplyFallback } from "./preview.ts";
+import { withoutReplyFallback } from "../../model/messageLine.ts";
 import { shownName } from "../people/namesakes.ts";
 
 const HTML_MAX = 200_000;

@@ -149,7 +149,12 @@ export class MessageSource {
         const event = history?.held.find(eventId)?.event ?? inPage?.get(eventId);
         const form = history && event && presentForm(history.room, event);
 
-        return event && form?.state === "readable" ? { type: event.getType(), content: form.content } : undefined;
+        const { edits, redacted } = this.#pendingIn(roomId);
+        if (!event || form?.state !== "readable" || redacted.has(eventId)) return undefined;
+
+        const waiting = edits.get(eventId)?.content["m.new_content"] as Record<string, unknown> | undefined;
+
+        return { type: event.getType(), content: waiting ?? form.content };
     }
 
     /** One page of a room, with the replies in its threads. `from`: null starts at the newest message. */

@@ -14,6 +14,7 @@ import { baseUrl, networkFetch } from "../network.ts";
 import { preloadCrypto } from "../preload.ts";
 import { withFailure } from "../request.ts";
 import { personOf } from "../events/eventToItem.ts";
+import { presentForm } from "../events/presentForm.ts";
 import { registerGuest } from "../calls/meetingsApi.ts";
 import { admission, persistently } from "./entering.ts";
 import { plainText } from "../../model/plainText.ts";
@@ -93,7 +94,7 @@ export class GuestVisit extends Store<VisitState> {
         this.#room = room;
         room.on(RoomEvent.Timeline, this.#readMessages).on(RoomEvent.Redaction, this.#readMessages);
         room.on(RoomEvent.LocalEchoUpdated, this.#readMessages);
-        sdk.on(MatrixEventEvent.Decrypted, this.#readMessages);
+        sdk.on(MatrixEventEvent.Decrypted, this.#readMessages).on(MatrixEventEvent.Replaced, this.#readMessages);
         const place = { nodes: this.nodes, sites: new WritableStore(null), roomId: room.roomId, direct: false };
         const call = new ActiveCall(sdk, place, () => undefined, this.media);
         call.subscribe(() => {
@@ -112,9 +113,10 @@ export class GuestVisit extends Store<VisitState> {
         for (const event of room.getLiveTimeline().getEvents()) {
             // A message that was not sent stays in the field.
             if (event.getType() !== "m.room.message" || event.status !== null) continue;
-            if (event.isRedacted() || event.isRelation("m.replace")) continue;
-            const { msgtype, body, formatted_body } = event.getContent();
-            const isText = ["m.text", "m.notice", "m.emote"].includes(msgtype ?? "") && typeof body === "string";
+            const form = presentForm(room, event);
+            if (form.state === "deleted" || form.state === "expired" || event.isRelation("m.replace")) continue;
+            const { msgtype, body, formatted_body } = form.state === "readable" ? form.content : {};
+            const isText = ["m.text", "m.notice", "m.emote"].includes(String(msgtype)) && typeof body === "string";
             const sender = personOf(room, event.getSender() ?? "");
             messages.push({ id: event.getId() ?? "", sender, text: isText ? plainText(body, formatted_body) : null });
         }

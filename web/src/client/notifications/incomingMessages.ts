@@ -10,6 +10,7 @@ import type { MessageSource } from "../history/messageSource.ts";
 import type { RoomHistory } from "../history/roomHistory.ts";
 import type { Unread } from "../history/unread.ts";
 import { ReadPositions } from "../../model/history/unread.ts";
+import { roomLifetime } from "../events/messageLifetime.ts";
 import { presentContent } from "../events/presentForm.ts";
 import { previewOf } from "../events/preview.ts";
 import { hasPriorityMark } from "../events/priority.ts";
@@ -80,6 +81,7 @@ export class IncomingMessages {
         const isOffDuty = !!dutyChatOf(room)?.isOffDuty;
         const isMuted = notificationLevel(this.client, roomId) === "none" || isOffDuty;
         const notify = actions?.notify === true && !isMuted;
+        const lifetime = roomLifetime(room);
         const isAlert = item.sender.id === `@_alerts:${this.client.getDomain()}`;
 
         return {
@@ -91,7 +93,8 @@ export class IncomingMessages {
             threadId: item.threadRoot,
             direct: this.isDirect(roomId),
             preview: previewOf(item),
-            isEdited: item.edited,
+            editedAt: item.edit?.at,
+            expiresAt: lifetime === null ? undefined : item.at + lifetime,
             alert: isAlert ? alertOf(presentContent(room, event)) : undefined,
             notify,
             highlight: actions?.tweaks?.highlight === true && !isMuted,

@@ -1,10 +1,10 @@
 /** The public room directory: search, join, knock, preview. */
-import { RoomEvent, type MatrixClient } from "matrix-js-sdk";
+import { Room, RoomEvent, type IEvent, type MatrixClient } from "matrix-js-sdk";
 import { cleanName, localpart } from "../../model/names.ts";
 import { Store } from "../../model/store.ts";
 import { request, withFailure, apiPath } from "../request.ts";
 import { joinedLines, plainText } from "../../model/plainText.ts";
-import { messageContent } from "../events/eventToItem.ts";
+import { eventToItem } from "../events/eventToItem.ts";
 import { Failure, isRemoteFailure } from "../failures.ts";
 import { toRoomPreview, type RoomPreview } from "./spaces.ts";
 import { serverOf } from "../../model/sites.ts";
@@ -85,23 +85,19 @@ export class Directory {
 
     /** The newest messages of a room whose history is public. */
     async previewMessages(roomId: string): Promise<PreviewMessage[]> {
-        interface Raw {
-            event_id: string;
-            sender: string;
-            origin_server_ts: number;
-            type: string;
-            content: Record<string, unknown>;
-        }
-        const { chunk } = await request<{ chunk: Raw[] }>(
+        const { chunk } = await request<{ chunk: IEvent[] }>(
             this.client,
             "GET",
             apiPath`/rooms/${roomId}/messages`,
             undefined,
             { dir: "b", limit: 40 },
         );
+        const room = new Room(roomId, this.client, this.client.getSafeUserId());
+        const toEvent = this.client.getEventMapper({ decrypt: false, preventReEmit: true });
         return chunk
             .flatMap((raw) => {
-                const content = raw.type === "m.room.message" ? messageContent(raw.content) : null;
+                const item = eventToItem(this.client, room, toEvent(raw));
+                const content = item?.kind === "message" ? item.content : null;
                 const name = content && "file" in content ? content.file.name : "";
                 const text = content && "body" in content ? plainText(content.body, raw.content.formatted_body) : name;
                 return text

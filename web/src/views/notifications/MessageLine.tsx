@@ -6,5 +6,5 @@ import { textOf } from "./banners.ts";
 export function MessageLine({ roomId, eventId }: { roomId: string; eventId: string }) {
     const item = useMessage(roomId, eventId);
 
-    return item && textOf({ preview: previewOf(item), isEdited: item.edited });
+    return item && textOf({ preview: previewOf(item), editedAt: item.edit?.at });
 }

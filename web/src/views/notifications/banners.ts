@@ -4,6 +4,7 @@ import { t } from "../../i18n/i18n.ts";
 import { logged } from "../../model/failureLog.ts";
 import { cleanName } from "../../model/names.ts";
 import type { IncomingMessage } from "../../model/notifications.ts";
+import type { NotificationData } from "../../model/push.ts";
 import { debounceOnce } from "../../model/store.ts";
 import { PREVIEW_LABELS } from "../rooms/previewLabels.ts";
 import { router } from "../router.ts";
@@ -20,20 +21,23 @@ export function openMessage({ roomId, threadId }: IncomingMessage): void {
     router.go({ page: "chats", room: roomId, ...(threadId ? { panel: "thread", thread: threadId } : {}) });
 }
 
-export function textOf({ preview, isEdited }: Pick<IncomingMessage, "preview" | "isEdited">): string {
+export function textOf({ preview, editedAt }: Pick<IncomingMessage, "preview" | "editedAt">): string {
     if (!preview) return "";
 
     const text = preview.kind === "text" ? cleanName(preview.text, "…") : t(PREVIEW_LABELS[preview.kind]);
-    return isEdited ? t("timeline.correctedText", { text }) : text;
+    if (editedAt === undefined) return text;
+
+    return preview.kind === "locked" ? t("notifications.corrected") : t("notifications.correction", { text });
 }
 
 function bodyOf(one: IncomingMessage): string {
     if (notificationPreferences.getSnapshot().text) return textOf(one);
 
-    return t(one.isEdited ? "timeline.toCorrection" : "notifications.newMessage");
+    return t(one.editedAt === undefined ? "notifications.newMessage" : "notifications.corrected");
 }
 
 export function showBanner(one: IncomingMessage, silent: boolean): void {
+    const { roomId, eventId, at, editedAt, expiresAt } = one;
     const from = one.direct ? one.sender.name : t("notifications.from", { name: one.sender.name, room: one.roomName });
     const title = one.priority ? t("notifications.priority", { from }) : from;
     // A new notification replaces the previous one of the same room. It sounds if the page cannot.
@@ -44,7 +48,7 @@ export function showBanner(one: IncomingMessage, silent: boolean): void {
         renotify: !silent,
         icon: "/icon.svg",
         requireInteraction: one.priority,
-        data: { roomId: one.roomId, eventId: one.eventId, at: one.at },
+        data: { roomId, eventId, at, editedAt, expiresAt } satisfies NotificationData,
     };
     const showByWorker = (): void =>
         void navigator.serviceWorker?.ready.then((worker) => worker.showNotification(title, options));
@@ -78,11 +82,11 @@ export function followBanners(client: AlphornClient): () => void {
     const changed = new Set(client.histories.all.map(({ room }) => room.roomId));
 
     const follow = async (shown: Notification): Promise<void> => {
-        const { eventId } = (shown.data ?? {}) as { eventId?: unknown };
-        if (typeof eventId !== "string") return;
+        const { eventId, editedAt, isDeleted }: NotificationData = shown.data ?? {};
+        if (typeof eventId !== "string" || isDeleted) return;
 
         const one = await client.incomingMessages.describe(shown.tag, eventId);
-        const isOutdated = !one || (one.isEdited && shown.body !== bodyOf(one));
+        const isOutdated = !one || one.editedAt !== editedAt || (editedAt !== undefined && shown.body !== bodyOf(one));
         // A later message may have taken its place meanwhile.
         const standing = isOutdated ? await standingIn(new Set([shown.tag])) : [];
         if (!standing.some(({ data }) => data?.eventId === eventId)) return;

@@ -7,6 +7,7 @@ import { fileTypeLabel, safeFileName, formatSize } from "../../model/files.ts";
 import { IconButton, Button } from "../../design/Button.tsx";
 import { Name } from "../../design/Name.tsx";
 import { useClient } from "../ClientContext.ts";
+import { useRoomId } from "../state/RoomIdContext.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { saveFile } from "./saveFile.ts";
 import { overlay } from "./overlays.ts";
@@ -44,6 +45,7 @@ export function FileCard({
 }) {
     const t = useTranslation();
     const client = useClient();
+    const roomId = useRoomId();
     const language = useLanguage();
     const [state, setState] = useState<"idle" | "fetching" | "failed" | "gone">(gone ? "gone" : "idle");
     const uploading = item.progress !== null && item.state !== "sent" && item.state !== "read";
@@ -84,7 +86,10 @@ export function FileCard({
                 </span>
             </span>
             {!uploading && (file.mime === "application/pdf" || /\.pdf$/i.test(file.name)) && (
-                <Button size="small" onClick={() => overlay.set({ kind: "pdf", file, txnId: item.txnId })}>
+                <Button
+                    size="small"
+                    onClick={() => overlay.set({ kind: "pdf", roomId, eventId: item.eventId, file, txnId: item.txnId })}
+                >
                     {t("timeline.openFile")}
                 </Button>
             )}

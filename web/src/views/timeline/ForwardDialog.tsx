@@ -2,7 +2,7 @@
 import { useState, useMemo } from "react";
 import type { AlphornClient } from "../../client/client.ts";
 import { filterRooms } from "../../model/roomSummary.ts";
-import type { MessageItem } from "../../model/timeline.ts";
+import type { MessageItem, TimelineItem } from "../../model/timeline.ts";
 import { Button } from "../../design/Button.tsx";
 import { Dialog } from "../../design/Dialog.tsx";
 import { Name } from "../../design/Name.tsx";
@@ -35,19 +35,20 @@ function downloadOf(client: AlphornClient, { content }: MessageItem): (() => Pro
     return async () => new File([await client.files.blob(content.file)], content.file.name);
 }
 
-/** This message and its neighbours, as far as they can be forwarded. */
-function messagesAround(client: AlphornClient, roomId: string, threadId: string | null, item: MessageItem) {
-    const all = client
-        .timeline(roomId, threadId)
-        .getSnapshot()
-        .items.filter((one) => one.kind === "message");
-    const at = all.findIndex(({ key }) => key === item.key);
-    return (at < 0 ? [item] : all.slice(Math.max(0, at - NEIGHBOURS_MAX), at + NEIGHBOURS_MAX + 1)).flatMap(
-        (message) => {
-            const copy = client.messages.copyOf(roomId, message);
-            return copy && !["locked", "deleted", "poll"].includes(message.content.type) ? [{ message, copy }] : [];
-        },
-    );
+/** The keys of this message and its neighbours. */
+function keysAround(items: readonly TimelineItem[], key: string): string[] {
+    const all = items.filter((one) => one.kind === "message").map((one) => one.key);
+    const at = all.indexOf(key);
+    return at < 0 ? [] : all.slice(Math.max(0, at - NEIGHBOURS_MAX), at + NEIGHBOURS_MAX + 1);
+}
+
+/** These messages as they are at present, as far as they can be forwarded. */
+function forwardable(client: AlphornClient, roomId: string, items: readonly TimelineItem[], keys: readonly string[]) {
+    return items.flatMap((message) => {
+        if (message.kind !== "message" || !keys.includes(message.key)) return [];
+        const copy = client.messages.copyOf(roomId, message);
+        return copy && !["locked", "deleted", "poll"].includes(message.content.type) ? [{ message, copy }] : [];
+    });
 }
 
 export default function ForwardDialog({
@@ -58,7 +59,7 @@ export default function ForwardDialog({
 }: {
     roomId: string;
     threadId: string | null;
-    item: MessageItem;
+    item: Pick<MessageItem, "key">;
     onClose: () => void;
 }) {
     const t = useTranslation();
@@ -76,8 +77,14 @@ export default function ForwardDialog({
     };
     const { isChecking, passes } = useDialogCheck();
     const language = useLanguage();
-    const [nearby] = useState(() => messagesAround(client, roomId, threadId, item));
-    const [picked, setPicked] = useState(() => nearby.filter(({ message }) => message.key === item.key));
+    const { items } = useStore(client.timeline(roomId, threadId));
+    const [nearbyKeys] = useState(() => keysAround(items, item.key));
+    const [pickedKeys, setPickedKeys] = useState([item.key]);
+    const nearby = useMemo(() => forwardable(client, roomId, items, nearbyKeys), [client, roomId, items, nearbyKeys]);
+    const picked = useMemo(
+        () => nearby.filter(({ message }) => pickedKeys.includes(message.key)),
+        [nearby, pickedKeys],
+    );
     const [comment, setComment] = useState("");
     const forwarded = useMemo(
         () => ({
@@ -164,7 +171,11 @@ export default function ForwardDialog({
                                 type="checkbox"
                                 checked={picked.includes(one)}
                                 onChange={() =>
-                                    setPicked(nearby.filter((other) => picked.includes(other) !== (other === one)))
+                                    setPickedKeys(
+                                        nearbyKeys.filter(
+                                            (key) => pickedKeys.includes(key) !== (key === one.message.key),
+                                        ),
+                                    )
                                 }
                             />
                             <span className="ell">

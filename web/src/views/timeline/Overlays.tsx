@@ -2,9 +2,11 @@
 import { Menu } from "@base-ui/react/menu";
 import { Popover } from "@base-ui/react/popover";
 import { Dialog as Base } from "@base-ui/react/dialog";
-import { Suspense, type ReactNode } from "react";
+import { Suspense, useEffect, type ReactNode } from "react";
 import { useCloseOnBack } from "../../design/closeOnBack.ts";
+import { toasts } from "../../design/Toasts.tsx";
 import { useStore } from "../../design/useStore.ts";
+import { useClient } from "../ClientContext.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { recentEmoji, recordEmoji } from "../data/emoji.ts";
 import { overlay, anchorAt, type Action, type Anchor, type Overlay } from "./overlays.ts";
@@ -34,7 +36,31 @@ export default function Overlays() {
     const now = useStore(overlay);
     // Dialogs do this themselves.
     useCloseOnBack(now !== null && ["menu", "sheet", "emoji", "viewer"].includes(now.kind), close);
+    useCloseOnChange(now);
     return <Suspense fallback={null}>{now && overlayView(now)}</Suspense>;
+}
+
+/** These overlays were opened with what a message said, and must not go on showing it. A caption does not change a file. */
+function useCloseOnChange(now: Overlay | null): void {
+    const t = useTranslation();
+    const { messageSource } = useClient();
+
+    useEffect(() => {
+        if (!now || !("eventId" in now) || !now.eventId || now.kind === "read") return;
+
+        const message = messageSource.watch(now.roomId, now.eventId);
+        const shown = (): string => {
+            const content = message.getSnapshot()?.content;
+            return JSON.stringify(content && "file" in content && "file" in now ? content.file.url : content);
+        };
+        const opened = shown();
+
+        return message.subscribe(() => {
+            if (shown() === opened) return;
+            close();
+            toasts.show({ title: t("timeline.changedMeanwhile") });
+        });
+    }, [messageSource, now, t]);
 }
 
 function overlayView(now: Overlay): ReactNode {

@@ -124,7 +124,7 @@ export function actionsFor(client: AlphornClient, timeline: Timeline, item: Mess
                 id: "incident",
                 label: "timeline.addToIncident",
                 icon: icon(ClipboardList),
-                run: () => overlay.set({ kind: "incident", incident, eventId: id, text: plainText(item) }),
+                run: () => overlay.set({ kind: "incident", roomId, incident, eventId: id, text: plainText(item) }),
             },
         item.edited && {
             id: "versions",

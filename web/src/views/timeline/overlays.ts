@@ -37,10 +37,10 @@ export type Overlay =
           /** Stickers can be sent here as well. */
           stickers?: { roomId: string; threadId: string | null };
       }
-    | { kind: "pdf"; file: FileInfo; txnId: string | null }
+    | { kind: "pdf"; roomId: string; eventId: string | null; file: FileInfo; txnId: string | null }
     | { kind: "read" | "versions"; roomId: string; eventId: string }
-    | { kind: "forward"; roomId: string; threadId: string | null; item: MessageItem }
-    | { kind: "incident"; incident: string; eventId: string; text: string }
+    | { kind: "forward"; roomId: string; threadId: string | null; item: Pick<MessageItem, "key"> }
+    | { kind: "incident"; roomId: string; incident: string; eventId: string; text: string }
     | { kind: "viewer"; roomId: string; threadId: string | null; eventId: string; file: FileInfo }
     | { kind: "location"; roomId: string; threadId: string | null }
     | { kind: "poll"; roomId: string; threadId: string | null }
