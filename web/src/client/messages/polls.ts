@@ -81,29 +81,35 @@ export class PollVotes extends Store<PollView> {
         this.#fetched = false;
     }
 
+    /** Loads all votes, without a subscription. Fails if the server does not answer. */
+    async count(): Promise<Tally> {
+        await this.#loadVotes();
+        return this.getSnapshot();
+    }
+
     async #fetch(): Promise<void> {
         this.#fetched = true;
         try {
-            let from: string | undefined;
-            for (let page = 0; page < PAGES_MAX; page++) {
-                const answer = await this.client.fetchRelations(this.roomId, this.pollId, "m.reference", null, {
-                    limit: PAGE,
-                    ...(from ? { from } : {}),
-                });
-                const events = answer.chunk.map((raw) =>
-                    this.client.getEventMapper()({ ...raw, room_id: this.roomId }),
-                );
-                await Promise.all(
-                    events.map((event) => this.client.decryptEventIfNeeded(event).catch(logged("polls"))),
-                );
-                for (const event of events) this.#addEvent(event);
-                this.#update();
-                from = answer.next_batch ?? undefined;
-                if (!from) return;
-            }
+            await this.#loadVotes();
         } catch (error) {
             logFailure("polls", error);
             this.#fetched = false;
+        }
+    }
+
+    async #loadVotes(): Promise<void> {
+        let from: string | undefined;
+        for (let page = 0; page < PAGES_MAX; page++) {
+            const answer = await this.client.fetchRelations(this.roomId, this.pollId, "m.reference", null, {
+                limit: PAGE,
+                ...(from ? { from } : {}),
+            });
+            const events = answer.chunk.map((raw) => this.client.getEventMapper()({ ...raw, room_id: this.roomId }));
+            await Promise.all(events.map((event) => this.client.decryptEventIfNeeded(event).catch(logged("polls"))));
+            for (const event of events) this.#addEvent(event);
+            this.#update();
+            from = answer.next_batch ?? undefined;
+            if (!from) return;
         }
     }
 

@@ -1,13 +1,15 @@
 /** Builds the download of a person file. In the user's own file, it adds what only their devices can decrypt. */
 import { MatrixEvent, type IEvent } from "matrix-js-sdk";
-import { exportFileName, exportHtml, type ExportedMessage, type ExportLabels } from "../../model/roomExport.ts";
-import type { FileInfo } from "../../model/timeline.ts";
+import { urgencyOf } from "../../model/compose.ts";
+import { localpart } from "../../model/names.ts";
+import { exportFileName, type ExportedMessage, type ExportedRoom } from "../../model/roomExport.ts";
+import type { FileInfo, MessageContent } from "../../model/timeline.ts";
 import { ZipWriter } from "../../model/zip.ts";
 import type { AlphornClient } from "../client.ts";
 import { toFailure } from "../failures.ts";
 import { decryptFile } from "../media/messageFiles.ts";
 import { serverNow } from "../serverTime.ts";
-import { messageContent } from "../events/eventToItem.ts";
+import { contentOfType } from "../events/eventToItem.ts";
 import { fetchFilePage, fetchSummary, type FileEntry, type FilePage } from "./privacy.ts";
 import { logged } from "../../model/failureLog.ts";
 
@@ -19,8 +21,7 @@ const FILES_MAX = 60_000;
 const RETRY_MS = [1_000, 3_000, 10_000, 30_000];
 
 export interface PersonFileOptions {
-    language: string;
-    labels: ExportLabels;
+    writePage: (room: ExportedRoom, signal: AbortSignal) => Promise<string[]>;
     /** Explains the parts of the archive. */
     readme: string;
     signal: AbortSignal;
@@ -45,7 +46,8 @@ export function buildPersonFile(
 
 class PersonFileBuilder {
     readonly #zip = new ZipWriter(serverNow());
-    readonly #rooms = new Map<string, ExportedMessage[]>();
+    /** The messages by room and event id, oldest first. */
+    readonly #rooms = new Map<string, Map<string, ExportedMessage>>();
     /** The names and keys that messages have for their files, by media id. */
     readonly #attachments = new Map<string, Pick<FileInfo, "name" | "encrypted">>();
     readonly #uploads: FileEntry[] = [];
@@ -64,7 +66,7 @@ class PersonFileBuilder {
         const summary = await fetchSummary(this.client, this.userId);
         await this.#zip.add("summary.json", new Blob([JSON.stringify(summary, null, 2)]));
         for (const [index, [roomId, messages]] of [...this.#rooms].entries())
-            await this.#addRoom(index + 1, roomId, messages);
+            await this.#addRoom(index + 1, roomId, [...messages.values()]);
         for (const upload of this.#uploads) await this.#addFile(upload);
         return { blob: this.#zip.finish(), lockedMessages: this.#lockedMessages, missingFiles: this.#missingFiles };
     }
@@ -111,27 +113,49 @@ class PersonFileBuilder {
         if (Object.keys(event.getWireContent()).length === 0) return undefined;
         if (event.isEncrypted() && this.userId === this.client.session.userId)
             await this.client.sdk.decryptEventIfNeeded(event).catch(logged("personFile"));
-        const message = { id: event.getId() ?? "", at: entry.time_ms, sender: this.userId, senderName: "" };
-        const add = (fields: Pick<ExportedMessage, "text" | "file" | "edited" | "note">): void => {
-            if (!this.#rooms.has(roomId)) this.#rooms.set(roomId, []);
-            this.#rooms.get(roomId)?.push({ ...message, ...fields });
-        };
+
         if (event.isDecryptionFailure() || event.getType() === "m.room.encrypted") {
             this.#lockedMessages++;
-            add({ text: "", file: null, edited: false, note: "locked" });
+            this.#addMessage(event, entry.time_ms, {
+                type: "locked",
+                reason: "missing-key",
+                isEdit: event.isRelation("m.replace"),
+            });
             return undefined;
         }
+
         const content = event.getContent();
-        if (event.getType() === "m.room.message") {
-            const edit: unknown = content["m.new_content"];
-            const edited = typeof edit === "object" && edit !== null;
-            const shown = messageContent(edited ? (edit as Record<string, unknown>) : content);
-            const file = "file" in shown ? shown.file : null;
-            if (file) this.#noteAttachment(file);
-            const text = "body" in shown ? shown.body : "caption" in shown ? (shown.caption ?? "") : "";
-            add({ text, file: file?.name ?? null, edited, note: null });
-        }
+        const latest = (event.isRelation("m.replace") && content["m.new_content"]) || content;
+        const shown = contentOfType(event.getType(), latest);
+        if (shown) this.#addMessage(event, entry.time_ms, shown);
+        if (shown && "file" in shown) this.#noteAttachment(shown.file);
+
         return event.isEncrypted() ? { type: event.getType(), content } : undefined;
+    }
+
+    /** An edit takes the place of its message, even if it cannot be read. The entries have every version. */
+    #addMessage(event: MatrixEvent, at: number, content: MessageContent): void {
+        const roomId = event.getRoomId() ?? "";
+        const messages = this.#rooms.get(roomId) ?? new Map<string, ExportedMessage>();
+        this.#rooms.set(roomId, messages);
+
+        const relation = event.getWireContent()["m.relates_to"] ?? event.getContent()["m.relates_to"];
+        const related = typeof relation?.event_id === "string" ? relation.event_id : null;
+        const replaced = relation?.rel_type === "m.replace" ? related : null;
+        const threadRoot = relation?.rel_type === "m.thread" ? related : null;
+        const answered = threadRoot && relation?.is_falling_back ? null : relation?.["m.in_reply_to"]?.event_id;
+
+        const eventId = replaced ?? event.getId() ?? "";
+        const original = messages.get(eventId) ?? {
+            kind: "message" as const,
+            eventId,
+            sender: { id: this.userId, name: localpart(this.userId), avatar: null },
+            at,
+            replyTo: typeof answered === "string" ? answered : null,
+            threadRoot,
+            priority: urgencyOf(event.getContent()),
+        };
+        messages.set(eventId, { ...original, content, edited: replaced !== null });
     }
 
     #noteAttachment(file: FileInfo): void {
@@ -142,12 +166,26 @@ class PersonFileBuilder {
     }
 
     async #addRoom(number: number, roomId: string, messages: ExportedMessage[]): Promise<void> {
-        const { language, labels } = this.options;
         // The name of an officer's room could be that of another person, and means nothing to the file's subject.
         const isOwn = this.userId === this.client.session.userId;
         const name = isOwn ? this.client.sdk.getRoom(roomId)?.name : undefined;
-        const meta = { roomId, roomName: name ?? roomId, topic: "", exportedAt: serverNow(), language };
-        const page = exportHtml({ ...meta, exportedBy: this.client.session.userId }, messages, labels);
+        const meta = {
+            roomId,
+            roomName: name ?? roomId,
+            topic: "",
+            exportedAt: serverNow(),
+            exportedBy: this.client.session.userId,
+        };
+        // What others wrote and how they voted is not part of the file.
+        const room = {
+            meta,
+            items: messages,
+            isComplete: true,
+            earlier: new Map(),
+            tallies: new Map(),
+            nameOf: () => null,
+        };
+        const page = await this.options.writePage(room, this.options.signal);
         await this.#zip.add(`messages/${number}-${exportFileName(meta.roomName, serverNow(), "html")}`, new Blob(page));
     }
 

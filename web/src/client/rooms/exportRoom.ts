@@ -1,149 +1,184 @@
-/** Exports the decrypted history of a room to a file. */
-import type { MatrixClient, MatrixEvent, Room } from "matrix-js-sdk";
-import {
-    exportHtml,
-    exportJson,
-    type ExportedMessage,
-    type ExportMeta,
-    type ExportLabels,
-} from "../../model/roomExport.ts";
-import { messageContent, personOf } from "../events/eventToItem.ts";
-import { fetchHistoryPage } from "../events/historyPages.ts";
+/** Reads the items of a room's timelines for an export. */
 import { logged } from "../../model/failureLog.ts";
+import type { Tally } from "../../model/poll.ts";
+import type { ExportedRoom } from "../../model/roomExport.ts";
+import type { MessageItem, StateEventItem, TimelineItem } from "../../model/timeline.ts";
+import type { AlphornClient } from "../client.ts";
+import { serverNow } from "../serverTime.ts";
 
 export interface ExportOptions {
-    format: "html" | "json";
-    /** Excludes older messages. */
+    /** Excludes what arrived earlier. */
     since: number;
-    language: string;
-    labels: ExportLabels;
+    /** Also returns the items as Matrix events, for JSON. */
+    withEvents: boolean;
     signal: AbortSignal;
-    /** Called with the number of messages so far, and the time of the oldest. */
+    /** Called with the number of messages so far, and the time of the oldest item. */
     onProgress: (count: number, at: number) => void;
 }
 
-const EVENTS_MAX = 200_000;
+const ITEMS_MAX = 200_000;
 
-export interface ExportResult {
-    blob: Blob;
-    count: number;
-    /** False if the room has more messages than one export can contain. */
-    complete: boolean;
+interface Entry {
+    item: TimelineItem;
+    event?: { type: string; content: Record<string, unknown> };
 }
 
-export async function exportRoom(client: MatrixClient, roomId: string, order: ExportOptions): Promise<ExportResult> {
-    const room = client.getRoom(roomId);
+/** Fails if any part cannot be loaded, because a record must have no silent gaps. */
+export async function readRoom(
+    client: AlphornClient,
+    roomId: string,
+    options: ExportOptions,
+): Promise<{ room: ExportedRoom; events: unknown[] }> {
+    const room = client.sdk.getRoom(roomId);
     if (!room) throw new Error("not in this room");
     await room.loadMembersIfNeeded().catch(logged("exportRoom", false));
-    const { events, complete } = await readAll(client, roomId, order);
-    const meta: ExportMeta = {
+
+    const { entries, isComplete } = await readEntries(client, roomId, options);
+    const items = entries.map(({ item }) => item);
+    const messages = items.filter((item) => item.kind === "message");
+    const tallies = await countVotes(client, roomId, messages, options.signal);
+    const earlier = await loadEarlier(client, roomId, options.withEvents ? [] : messages, options.signal);
+
+    const meta = {
         roomId,
         roomName: room.name,
         topic: String(room.currentState.getStateEvents("m.room.topic", "")?.getContent().topic ?? ""),
-        exportedAt: Date.now(),
-        exportedBy: client.getSafeUserId(),
-        language: order.language,
+        exportedAt: serverNow(),
+        exportedBy: client.session.userId,
     };
-    events.reverse();
-    const messages = order.format === "html" ? messagesIn(room, events) : [];
-    const pieces =
-        order.format === "html" ? exportHtml(meta, messages, order.labels) : exportJson(meta, events.map(plainEvent));
-    const type = order.format === "html" ? "text/html" : "application/json";
+    const nameOf = (userId: string) => room.getMember(userId) && client.messages.nameOf(roomId, userId);
+
     return {
-        blob: new Blob(pieces, { type }),
-        count: order.format === "html" ? messages.length : events.length,
-        complete,
+        room: { meta, items, isComplete, earlier, tallies, nameOf },
+        events: options.withEvents ? entries.map((entry) => jsonEvent(entry, tallies)) : [],
     };
 }
 
-async function readAll(
-    client: MatrixClient,
-    roomId: string,
-    order: ExportOptions,
-): Promise<{ events: MatrixEvent[]; complete: boolean }> {
-    const events: MatrixEvent[] = [];
-    let from: string | null = null;
-    for (;;) {
-        order.signal.throwIfAborted();
-        const page: { events: MatrixEvent[]; next: string | null } = await fetchHistoryPage(client, roomId, from, 200);
-        const wanted = page.events.filter((event) => event.getTs() >= order.since);
-        events.push(...wanted);
-        order.onProgress(events.length, page.events.at(-1)?.getTs() ?? 0);
-        from = page.next;
-        if (from === null || wanted.length < page.events.length) return { events, complete: true };
-        if (events.length >= EVENTS_MAX) return { events, complete: false };
-        // Lets the page respond to input.
-        await new Promise((resolve) => setTimeout(resolve, 0));
-    }
-}
+/** Oldest first. A long room takes minutes, so what changes meanwhile is read again at the end. */
+async function readEntries(client: AlphornClient, roomId: string, options: ExportOptions) {
+    const { messageSource } = client;
+    const entryOf = (item: TimelineItem): Entry => ({
+        item,
+        event: options.withEvents ? messageSource.presentEvent(roomId, item.eventId ?? "") : undefined,
+    });
 
-/** The event, decrypted if possible. */
-function plainEvent(event: MatrixEvent): unknown {
-    const state = event.getStateKey();
-    return {
-        event_id: event.getId(),
-        type: event.getType(),
-        sender: event.getSender(),
-        origin_server_ts: event.getTs(),
-        ...(state === undefined ? {} : { state_key: state }),
-        content: event.isRedacted() ? {} : event.getContent(),
-        ...(event.isRedacted() ? { redacted: true } : {}),
-    };
-}
+    const changed = new Set<string>();
+    let expiredBefore = 0;
+    const stopListening = messageSource.onChange((change) => {
+        if (change.roomId !== roomId) return;
+        if (change.kind === "expired") expiredBefore = change.before;
+        else if (change.kind !== "missed") changed.add(change.eventId);
+    });
 
-/** Oldest first, each with its last edit. */
-function messagesIn(room: Room, events: readonly MatrixEvent[]): ExportedMessage[] {
-    const edits = new Map<string, Record<string, unknown>>();
-    for (const event of events) {
-        const relation = event.getRelation();
-        const content = event.getContent()["m.new_content"];
-        if (
-            relation?.rel_type === "m.replace" &&
-            relation.event_id &&
-            typeof content === "object" &&
-            content &&
-            !event.isRedacted()
-        ) {
-            edits.set(`${relation.event_id} ${event.getSender()}`, content as Record<string, unknown>);
+    try {
+        const { entries, isComplete } = await readPages(messageSource.pages(roomId), entryOf, options);
+
+        for (const eventId of changed) {
+            const before = entries.get(eventId)?.item;
+            if (before?.kind !== "message") continue;
+
+            const now = await messageSource.load(roomId, eventId);
+            const reactions = now?.content.type === "deleted" ? [] : before.reactions;
+            if (now) entries.set(eventId, entryOf({ ...now, reactions }));
+            else entries.delete(eventId);
         }
+
+        const isLive = ({ item }: Entry): boolean => item.kind !== "message" || item.at >= expiredBefore;
+        return { entries: [...entries.values()].filter(isLive).reverse(), isComplete };
+    } finally {
+        stopListening();
     }
-    return events.flatMap((event) => exportedMessageOf(room, event, edits) ?? []);
 }
 
-function exportedMessageOf(
-    room: Room,
-    event: MatrixEvent,
-    edits: ReadonlyMap<string, Record<string, unknown>>,
-): ExportedMessage | null {
-    const sender = event.getSender();
-    const id = event.getId();
-    if (!sender || !id || event.isState() || event.getRelation()?.rel_type === "m.replace") return null;
-    const about = {
-        id,
-        at: event.getTs(),
-        sender,
-        senderName: personOf(room, sender).name,
-        text: "",
-        file: null,
-        edited: false,
-    };
-    if (event.isRedacted())
-        return event.getType() === "m.room.message" || event.isEncrypted() ? { ...about, note: "deleted" } : null;
-    if (event.isDecryptionFailure() || event.getType() === "m.room.encrypted") return { ...about, note: "locked" };
-    if (event.getType() !== "m.room.message") return null;
-    const edit = edits.get(`${id} ${sender}`);
-    const content = messageContent(edit ?? event.getContent());
-    const text =
-        content.type === "text" || content.type === "location" || content.type === "unknown"
-            ? content.body
-            : "caption" in content
-              ? (content.caption ?? "")
-              : "";
+/** Newest first, by event id. */
+async function readPages(
+    pages: AsyncIterable<TimelineItem[]>,
+    entryOf: (item: TimelineItem) => Entry,
+    { since, signal, onProgress }: ExportOptions,
+): Promise<{ entries: Map<string, Entry>; isComplete: boolean }> {
+    const entries = new Map<string, Entry>();
+    let count = 0;
+
+    for await (const page of pages) {
+        signal.throwIfAborted();
+
+        // One old time does not end the period: clocks of other servers can be wrong.
+        const wanted = page.filter((item) => (item.arrivedAt ?? item.at) >= since);
+        if (page.length > 0 && wanted.length === 0) break;
+        if (entries.size >= ITEMS_MAX && wanted.length > 0) return { entries, isComplete: false };
+
+        for (const item of wanted) entries.set(item.eventId ?? item.key, entryOf(item));
+        count += wanted.filter(({ kind }) => kind === "message").length;
+        if (wanted.length > 0) onProgress(count, wanted.at(-1)!.at);
+    }
+
+    return { entries, isComplete: true };
+}
+
+async function countVotes(client: AlphornClient, roomId: string, messages: MessageItem[], signal: AbortSignal) {
+    const tallies = new Map<string, Tally>();
+
+    for (const { eventId, sender, content } of messages) {
+        if (content.type !== "poll" || !eventId) continue;
+        signal.throwIfAborted();
+
+        const votes = client.polls.votes(roomId, eventId, sender.id, content.raw);
+        if (!votes) continue;
+
+        // The counts of such a poll are secret until it ends.
+        const tally = await votes.count();
+        tallies.set(eventId, tally.ended || votes.poll.disclosed ? tally : { ...tally, counts: new Map() });
+    }
+
+    return tallies;
+}
+
+/** The messages before the period to which these reply. */
+async function loadEarlier(client: AlphornClient, roomId: string, messages: MessageItem[], signal: AbortSignal) {
+    const included = new Set(messages.map(({ eventId }) => eventId));
+    const earlier = new Map<string, MessageItem>();
+
+    for (const eventId of new Set(messages.flatMap(({ threadRoot, replyTo }) => [threadRoot, replyTo]))) {
+        if (eventId === null || included.has(eventId)) continue;
+        signal.throwIfAborted();
+
+        const message = await client.messageSource.load(roomId, eventId);
+        if (message) earlier.set(eventId, message);
+    }
+
+    return earlier;
+}
+
+function stateKeyOf({ change, sender }: StateEventItem, type: string | undefined): string | undefined {
+    if (type === "m.room.member") return "target" in change ? change.target.id : sender.id;
+
+    // These lines stand for events that are not state.
+    return ["called", "phoned", "shared"].includes(change.kind) ? undefined : "";
+}
+
+/** An item as a Matrix event with its present content. What other events have added to it is in further fields. */
+function jsonEvent({ item, event }: Entry, tallies: ReadonlyMap<string, Tally>): unknown {
+    const head = { event_id: item.eventId, sender: item.sender.id, origin_server_ts: item.at };
+    if (item.kind === "state-event")
+        return { ...head, type: event?.type, state_key: stateKeyOf(item, event?.type), content: event?.content ?? {} };
+
+    const isDeleted = item.content.type === "deleted";
+    const isLocked = item.content.type === "locked";
+    const tally = tallies.get(item.eventId ?? "");
+
     return {
-        ...about,
-        text,
-        file: "file" in content ? content.file.name : null,
-        edited: edit !== undefined,
-        note: null,
+        ...head,
+        type: event?.type ?? (item.encrypted ? "m.room.encrypted" : "m.room.message"),
+        content: (!isDeleted && event?.content) || {},
+        redacted: isDeleted || undefined,
+        unreadable: isLocked || undefined,
+        edited: item.edited || undefined,
+        unencrypted: item.bypassesEncryption || undefined,
+        priority: item.priority ?? undefined,
+        thread_root: item.threadRoot ?? undefined,
+        reply_to: item.replyTo ?? undefined,
+        reactions:
+            item.reactions.length > 0 ? item.reactions.map(({ key, people }) => ({ key, senders: people })) : undefined,
+        poll: tally && { ended: tally.ended, voters: tally.people, votes: Object.fromEntries(tally.counts) },
     };
 }

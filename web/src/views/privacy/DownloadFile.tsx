@@ -6,13 +6,13 @@ import { serverNow } from "../../client/serverTime.ts";
 import { Button } from "../../design/Button.tsx";
 import { useClient } from "../ClientContext.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
+import { exportPage } from "../timeline/exportPage.ts";
 import { useAsyncAction } from "../useAsyncAction.ts";
-import { useLanguage, useTranslation } from "../useTranslation.ts";
+import { useTranslation } from "../useTranslation.ts";
 
 export function DownloadFile({ userId, label }: { userId: string; label: string }) {
     const t = useTranslation();
     const client = useClient();
-    const language = useLanguage();
     const action = useAsyncAction();
     const [entries, setEntries] = useState(0);
     const [result, setResult] = useState<Omit<PersonFile, "blob"> | null>(null);
@@ -22,17 +22,10 @@ export function DownloadFile({ userId, label }: { userId: string; label: string 
     const download = async (): Promise<void> => {
         stopper.current = new AbortController();
         const { signal } = stopper.current;
-        const labels = {
-            exported: t("privacy.exported"),
-            deleted: "",
-            locked: t("privacy.encrypted"),
-            edited: t("privacy.edited"),
-            file: t("privacy.file"),
-        };
         setEntries(0);
         setResult(null);
         try {
-            const options = { language, labels, readme: t("privacy.readme"), signal, onProgress: setEntries };
+            const options = { writePage: exportPage, readme: t("privacy.readme"), signal, onProgress: setEntries };
             const { blob, ...rest } = await buildPersonFile(client, userId, options);
             save(blob, `${userId.slice(1).split(":")[0]}-${new Date(serverNow()).toISOString().slice(0, 10)}.zip`);
             setResult(rest);

@@ -1,8 +1,8 @@
 /** Exports a room page by page, with progress. The export can be cancelled. */
 import { useRef, useState } from "react";
 import { serverNow } from "../../client/serverTime.ts";
-import { exportRoom } from "../../client/rooms/exportRoom.ts";
-import { exportFileName } from "../../model/roomExport.ts";
+import { readRoom } from "../../client/rooms/exportRoom.ts";
+import { exportFileName, exportJson } from "../../model/roomExport.ts";
 import { DAY_MS, listTime } from "../../model/time.ts";
 import { Button } from "../../design/Button.tsx";
 import { Dialog } from "../../design/Dialog.tsx";
@@ -10,6 +10,8 @@ import { toasts } from "../../design/Toasts.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
+import { exportPage } from "../timeline/exportPage.ts";
+import { saveFile } from "../timeline/saveFile.ts";
 import { useAsyncAction } from "../useAsyncAction.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { SettingChoice } from "./SettingChoice.tsx";
@@ -21,38 +23,31 @@ export default function ExportDialog({ roomId, onClose }: { roomId: string; onCl
     const t = useTranslation();
     const client = useClient();
     const language = useLanguage();
-    const room = useStore(client.rooms).find((one) => one.id === roomId);
     const action = useAsyncAction();
     const [format, setFormat] = useState<"html" | "json">("html");
     const [since, setSince] = useState<keyof typeof SINCE>("all");
     const [progress, setProgress] = useState<{ count: number; at: number } | null>(null);
     const stopper = useRef<AbortController | null>(null);
-    const name = room?.name ?? roomId;
-    const labels = {
-        exported: t("exporting.exported"),
-        deleted: t("exporting.deleted"),
-        locked: t("exporting.locked"),
-        edited: t("exporting.edited"),
-        file: t("exporting.file"),
-    };
+    const name = useStore(client.rooms).find((one) => one.id === roomId)?.name ?? roomId;
     const start = async (): Promise<void> => {
         const abort = new AbortController();
         stopper.current = abort;
         const from = since === "all" ? 0 : serverNow() - SINCE[since];
         await action.run(async () => {
             try {
-                const { blob, count, complete } = await exportRoom(client.sdk, roomId, {
-                    format,
+                const { signal } = abort;
+                const { room, events } = await readRoom(client, roomId, {
                     since: from,
-                    language,
-                    labels,
-                    signal: abort.signal,
-                    onProgress: (found, at) => setProgress({ count: found, at }),
+                    withEvents: format === "json",
+                    signal,
+                    onProgress: (count, at) => setProgress({ count, at }),
                 });
-                saveFile(blob, exportFileName(name, serverNow(), format));
+                const parts = format === "html" ? await exportPage(room, signal) : exportJson(room, events);
+
+                saveFile(new Blob(parts), exportFileName(name, serverNow(), format));
                 toasts.show({
-                    title: t("exporting.done", { count }),
-                    text: complete ? undefined : t("exporting.tooLong"),
+                    title: t("exporting.done", { count: room.items.filter(({ kind }) => kind === "message").length }),
+                    text: room.isComplete ? undefined : t("exporting.tooLong"),
                 });
                 onClose();
             } catch (error) {
@@ -118,13 +113,4 @@ export default function ExportDialog({ roomId, onClose }: { roomId: string; onCl
             <ErrorLine error={action.error} />
         </Dialog>
     );
-}
-
-function saveFile(blob: Blob, name: string): void {
-    const url = URL.createObjectURL(blob);
-    const link = document.createElement("a");
-    link.href = url;
-    link.download = name;
-    link.click();
-    setTimeout(() => URL.revokeObjectURL(url), 60_000);
 }

@@ -48,7 +48,8 @@ function wordsOf({ change, own }: StateEventItem): TranslationKey {
     return change.kind === "shared" && change.isRecent ? "timeline.sharedRecent" : WORDS[change.kind];
 }
 
-function Line({ item }: { item: StateEventItem }) {
+/** The sentence about a state event, the names in its gaps, and the duration of a call. */
+export function describeStateEvent(item: StateEventItem) {
     const { change } = item;
     let name = item.sender.name;
     let other: string | null = null;
@@ -59,17 +60,19 @@ function Line({ item }: { item: StateEventItem }) {
         name = change.before;
         other = change.after;
     }
-    const Icon = ICONS[change.kind] ?? Info;
+    const duration = change.kind === "called" && change.durationMs ? formatDuration(change.durationMs) : null;
+    return { key: wordsOf(item), name, other, duration };
+}
+
+function Line({ item }: { item: StateEventItem }) {
+    const { key, name, other, duration } = describeStateEvent(item);
+    const Icon = ICONS[item.change.kind] ?? Info;
     return (
         <div className="sys">
             <Icon className="i s" aria-hidden="true" />
             <span>
-                <Trans
-                    of={wordsOf(item)}
-                    name={<Name of={name} />}
-                    other={other === null ? null : <Name of={other} />}
-                />
-                {change.kind === "called" && change.durationMs && ` · ${formatDuration(change.durationMs)}`}
+                <Trans of={key} name={<Name of={name} />} other={other === null ? null : <Name of={other} />} />
+                {duration && ` · ${duration}`}
             </span>
         </div>
     );
