@@ -10,6 +10,7 @@ import { language } from "../src/i18n/i18n.ts";
 import { localpart } from "../src/model/names.ts";
 import { endEvent, pollContent, pollOf, voteEvent } from "../src/model/poll.ts";
 import { exportFileName, exportJson, type ExportedRoom } from "../src/model/roomExport.ts";
+import { withSendingMarks } from "../src/model/sendingMarks.ts";
 import { exportPage } from "../src/views/timeline/exportPage.ts";
 import { BEN, FakeRoom, ME, ROOM } from "./fakeRoom.ts";
 
@@ -159,6 +160,17 @@ test("JSON has the same, as events with their latest content", async () => {
     expect(events.at(-1)).toMatchObject({ type: POLL, poll: { ended: false, voters: 1, votes: { yes: 1, no: 0 } } });
     expect(text).not.toContain("25000");
     expect(JSON.parse(exportJson(exported.room, []).join("")).events).toEqual([]);
+});
+
+test("a text that has overtaken its photo says so, and when it was written", async () => {
+    const room = new FakeRoom();
+    const text = room.add(withSendingMarks({}, { earlierFiles: ["a"], written: { at: 1, lateMs: DAY_MS } }));
+    const photo = room.add(withSendingMarks({ msgtype: "m.image", body: "bed5.jpg" }, { id: "a" }));
+    room.events[0]!.origin_server_ts = DAY_MS;
+    const page = await pageOf((await read(room)).room);
+
+    expect(textOf(page, text)).toMatch(/Written .*, sent later1 file belongs before this message.*bed5.jpg/);
+    expect(page.getElementById(text)?.querySelector("a")?.getAttribute("href")).toBe(`#${photo}`);
 });
 
 test("hidden results stay hidden until the poll ends", async () => {

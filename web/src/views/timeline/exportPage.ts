@@ -150,9 +150,16 @@ class PageWriter {
         hourCycle: "h23",
     });
     readonly #messages = new Map<string | null, ExportedMessage>();
+    /** Event ids by author and outbox id. */
+    readonly #files = new Map<string, string | null>();
 
     constructor(private readonly room: ExportedRoom) {
-        for (const item of room.items) if (item.kind === "message") this.#messages.set(item.eventId, item);
+        for (const item of room.items) {
+            if (item.kind !== "message") continue;
+
+            this.#messages.set(item.eventId, item);
+            if (item.marks?.id) this.#files.set(`${item.sender.id} ${item.marks.id}`, item.eventId);
+        }
     }
 
     async write(signal: AbortSignal): Promise<string[]> {
@@ -206,12 +213,29 @@ class PageWriter {
             this.#content(message),
             message.edited && note(words("timeline.edited")),
             arrivedAt && note(words("exporting.arrived", { time: this.#dateAndTime.format(arrivedAt) })),
+            this.#writtenPlace(message),
             message.bypassesEncryption && note(words("exporting.unencrypted")),
             reacted.length > 0 && note(reacted.join(" · ")),
             thread && note(words("timeline.replies", { count: thread.count })),
         ];
         const attributes = `id="${escapeHtml(eventId ?? "")}"${threadRoot ? ' class="thread"' : ""}`;
         return `<article ${attributes}>${parts.filter(Boolean).join("")}</article>\n`;
+    }
+
+    /** Says where a message belongs, if it did not arrive at the time or in the order in which it was written. */
+    #writtenPlace({ marks, sender, content }: ExportedMessage): string {
+        if (!marks || content.type === "deleted") return "";
+
+        const { writtenAt, earlierFiles = [] } = marks;
+        const time = writtenAt && this.#dateAndTime.format(writtenAt);
+        const files = earlierFiles.flatMap((id) => this.#files.get(`${sender.id} ${id}`) ?? []);
+
+        const lines = [
+            time && words("composer.writtenAt", { time }),
+            earlierFiles.length > 0 && words("composer.earlierFile", { count: earlierFiles.length }),
+            ...files.map((eventId) => this.#reference(eventId)),
+        ];
+        return lines.map((line) => (line ? note(line) : "")).join("");
     }
 
     #reference(eventId: string): string {
