@@ -79,3 +79,39 @@ test("a message waits while no node answers", async () => {
     await advance(20_000);
     expect(states()).toEqual(["one: sent"]);
 });
+
+test("a deletion removes the sent message whose echo was missed, and its edit that has not left", async () => {
+    const { outbox, states } = await open((item) =>
+        item.content.body === "one" ? Promise.resolve("$1") : new Promise(() => {}),
+    );
+    await sayIn(outbox, "one");
+    await sayIn(outbox, "two");
+    await outbox.submit("!r", "m.room.message", {
+        body: "* one",
+        "m.relates_to": { rel_type: "m.replace", event_id: "$1" },
+    });
+    await advance(10);
+    expect(states()).toEqual(["one: sent", "two: sending", "* one: sending"]);
+
+    outbox.follow({ kind: "deleted", roomId: "!r", eventId: "$1", deletion: null });
+    await advance(10);
+    expect(states()).toEqual(["two: sending"]);
+});
+
+test("signing out waits for a held deletion, and lists one that the server cannot take", async () => {
+    const { cluster, outbox } = await open(async () => {
+        if (cluster.node(0).state !== "up") throw new TypeError("no node answers");
+        return "$deletion";
+    });
+    const remove = (redacts: string) => outbox.submit("!r", "m.room.redaction", { redacts }, { holdMs: 6_000 });
+    await remove("$1");
+    expect(outbox.unsent()).toMatchObject([{ isDeletion: true, isOnItsWay: true }]);
+    await outbox.sendDeletions();
+    expect(outbox.unsent()).toEqual([]);
+
+    cluster.node(0).kill();
+    await advance(20_000);
+    await remove("$2");
+    await outbox.sendDeletions();
+    expect(outbox.unsent()).toMatchObject([{ isDeletion: true }]);
+});

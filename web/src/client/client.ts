@@ -211,7 +211,7 @@ export class AlphornClient {
         this.drafts = drafts;
         this.outbox = outbox;
         this.messageSource.follow(outbox);
-        this.messageSource.onChange((change) => outbox.forgetSent(change));
+        this.messageSource.onChange((change) => outbox.follow(change));
         drafts.followMessages(this.messageSource);
         if (this.session.fresh) this.#readStartDocument();
         else this.rooms.showCached(seen.rooms);

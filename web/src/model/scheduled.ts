@@ -1,6 +1,8 @@
 /** Messages that the server sends later (MSC4140). Pure. */
 import type { Content } from "./compose.ts";
 
+export const DELAYED_API = "/_matrix/client/unstable/org.matrix.msc4140";
+
 /** The longest delay that the server accepts. */
 export const DELAY_MS_MAX = 7 * 24 * 3600 * 1000;
 

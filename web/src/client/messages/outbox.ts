@@ -15,6 +15,8 @@ import {
 } from "../../continuity/outbox/item.ts";
 import { wordsOf } from "../../model/draft.ts";
 import type { MessageChange } from "../../model/messageChange.ts";
+import { logged } from "../../model/failureLog.ts";
+import { relationsOf } from "../../model/sendingMarks.ts";
 import { Store } from "../../model/store.ts";
 import { Failure, failureOf, isRefusal, toFailure } from "../failures.ts";
 import type { Session } from "../session/session.ts";
@@ -128,16 +130,23 @@ export class SessionOutbox extends Store<readonly PendingEvent[]> {
         this.#stored.outbox.confirmEcho(eventId, txnId);
     }
 
-    /** A sent event whose echo was missed is shown from here, which must not outlast its correction or deletion. */
-    forgetSent(change: MessageChange): void {
+    /**
+     * A sent event whose echo was missed is shown from here, which must not outlast its correction or deletion. And an
+     * edit that arrived after the deletion of its message would bring the words back.
+     */
+    follow(change: MessageChange): void {
         const isOutdated = ({ eventId, createdAt }: PendingEvent): boolean => {
             if (change.kind === "expired") return createdAt < change.before;
             return change.kind === "missed" || eventId === change.eventId;
         };
+        const isNeedless = ({ state, content }: PendingEvent): boolean =>
+            change.kind === "deleted" &&
+            (state === "refused" ? content.redacts : relationsOf(content).edits) === change.eventId;
 
-        for (const one of this.getSnapshot())
-            if (one.eventId && one.roomId === change.roomId && isOutdated(one))
-                this.confirmEcho(one.eventId, one.txnId);
+        for (const one of this.getSnapshot().filter(({ roomId }) => roomId === change.roomId)) {
+            if (one.eventId && isOutdated(one)) this.confirmEcho(one.eventId, one.txnId);
+            else if (isNeedless(one)) void this.discard(one.txnId).catch(logged("outbox"));
+        }
     }
 
     start(send: Transport["send"], client: MatrixClient): void {
@@ -149,7 +158,12 @@ export class SessionOutbox extends Store<readonly PendingEvent[]> {
         );
         this.#stored.startSending({
             send: (item, signal) =>
-                withOutboxError(async () => (item.sendAt ? (await scheduled()).schedule(item) : send(item, signal))),
+                withOutboxError(async () => {
+                    const id = await send(item, signal);
+                    // The list of scheduled messages takes over from the outbox, so it has to have the message first.
+                    if (item.sendAt !== undefined) await (await scheduled()).reload();
+                    return id;
+                }),
             upload: (...given) =>
                 withOutboxError(async () => (await uploads()).attachmentUploader(client, this.#continuity)(...given)),
             recall: (item) => withOutboxError(async () => (await import("./recall.ts")).recall(client, item)),

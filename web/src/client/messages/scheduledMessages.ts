@@ -3,16 +3,14 @@
  * and are encrypted for those who are in the room then.
  */
 import { type MatrixClient, MatrixEvent } from "matrix-js-sdk";
-import type { Transport } from "../../continuity/outbox/item.ts";
 import type { Content } from "../../model/compose.ts";
 import { logged } from "../../model/failureLog.ts";
-import { type DelayedEvent, parseDelayedEvents } from "../../model/scheduled.ts";
+import { DELAYED_API, type DelayedEvent, parseDelayedEvents } from "../../model/scheduled.ts";
 import { OUTBOX_ID } from "../../model/sendingMarks.ts";
 import { Store } from "../../model/store.ts";
 import { type FailureKind, toFailure } from "../failures.ts";
 import { apiPath, request } from "../request.ts";
 import { serverNow } from "../serverTime.ts";
-import { encryptedIfRequired, joinedRoom } from "./sendEvent.ts";
 
 export interface ScheduledMessage {
     id: string;
@@ -24,7 +22,6 @@ export interface ScheduledMessage {
     refusal: FailureKind | null;
 }
 
-const PREFIX = "/_matrix/client/unstable/org.matrix.msc4140";
 /** Another device may have scheduled a message. */
 const STALE_MS = 60_000;
 /** The server needs a moment to send a message whose time has come. */
@@ -35,7 +32,7 @@ const TIMER_MAX_MS = 3_600_000;
 export class ScheduledMessages extends Store<readonly ScheduledMessage[]> {
     #loadedAt = -Infinity;
     #timer: ReturnType<typeof setTimeout> | undefined;
-    /** Counts loads and changes, so that a slow response does not bring an older list back. */
+    /** Counts loads, so that a slow response does not bring an older list back. */
     #version = 0;
 
     constructor(private readonly client: MatrixClient) {
@@ -44,20 +41,8 @@ export class ScheduledMessages extends Store<readonly ScheduledMessage[]> {
 
     /** Loads the list, unless it is recent. */
     refresh(): void {
-        if (performance.now() - this.#loadedAt > STALE_MS) void this.#reload();
+        if (performance.now() - this.#loadedAt > STALE_MS) void this.reload();
     }
-
-    /** For the outbox. A message whose time has passed is sent at once. */
-    readonly schedule: Transport["send"] = async ({ roomId, type, content, txnId, sendAt = 0 }) => {
-        const event = await encryptedIfRequired(this.client, joinedRoom(this.client, roomId), { type, content, txnId });
-        const path = apiPath`/rooms/${roomId}/delayed_event/${event.getWireType()}/${txnId}`;
-        const body = { delay_ms: Math.max(1, Math.round(sendAt - serverNow())), content: event.getWireContent() };
-        const { delay_id } = await request<{ delay_id: string }>(this.client, "PUT", path, body, undefined, PREFIX);
-
-        // The list takes over from the outbox, so the message has to be in it first.
-        await this.#load();
-        return delay_id;
-    };
 
     /** For the outbox: cancels the message that an attempt has scheduled. Returns false if there is none any more. */
     async withdraw(txnId: string): Promise<boolean> {
@@ -79,19 +64,18 @@ export class ScheduledMessages extends Store<readonly ScheduledMessage[]> {
     }
 
     async #end(id: string, action: "send" | "cancel"): Promise<void> {
+        const path = apiPath`/delayed_events/${id}/${action}`;
         try {
-            await request(this.client, "POST", apiPath`/delayed_events/${id}/${action}`, {}, undefined, PREFIX);
-        } catch (error) {
-            void this.#reload();
-            throw error;
+            await request(this.client, "POST", path, {}, undefined, DELAYED_API);
+            this.set(this.getSnapshot().filter((one) => one.id !== id));
+        } finally {
+            // Also outdates a load that is running.
+            void this.reload();
         }
-
-        this.#version += 1;
-        this.set(this.getSnapshot().filter((one) => one.id !== id));
     }
 
     /** After a failure, the known list remains. Servers that cannot schedule messages are not asked again. */
-    async #reload(): Promise<void> {
+    async reload(): Promise<void> {
         await this.#load().catch((error: unknown) => {
             const { kind } = toFailure(error);
             if (kind === "offline" || kind === "too-many") this.#reloadIn(STALE_MS);
@@ -103,7 +87,7 @@ export class ScheduledMessages extends Store<readonly ScheduledMessage[]> {
         const version = ++this.#version;
         this.#loadedAt = performance.now();
 
-        const answer = await request(this.client, "GET", "/delayed_events", undefined, undefined, PREFIX);
+        const answer = await request(this.client, "GET", "/delayed_events", undefined, undefined, DELAYED_API);
         const messages = await Promise.all(parseDelayedEvents(answer).map((event) => this.#decrypt(event)));
         if (version === this.#version) this.set(messages);
 
@@ -114,7 +98,7 @@ export class ScheduledMessages extends Store<readonly ScheduledMessage[]> {
 
     #reloadIn(ms: number): void {
         clearTimeout(this.#timer);
-        this.#timer = setTimeout(() => void this.#reload(), Math.min(ms, TIMER_MAX_MS));
+        this.#timer = setTimeout(() => this.client.clientRunning && this.reload(), Math.min(ms, TIMER_MAX_MS));
     }
 
     async #decrypt({ id, roomId, type, content, sendAt, error }: DelayedEvent): Promise<ScheduledMessage> {

@@ -1,11 +1,14 @@
 /** Sends an event with the transaction id under which it was stored, encrypted if the room requires it. */
 import { EventStatus, MatrixEvent, Method, type MatrixClient, type Room } from "matrix-js-sdk";
 import { OWN_FILES, PRIORITY, urgencyOf } from "../../model/compose.ts";
+import { DELAYED_API } from "../../model/scheduled.ts";
 import { RECIPIENTS, WRITTEN_AFTER } from "../../model/keyRepair.ts";
 import { roomClasses } from "../compliance/status.ts";
 import { recordRecipients } from "../encryption/recipients.ts";
 import { signAsSender } from "../encryption/senderSignature.ts";
 import { Failure } from "../failures.ts";
+import { apiPath } from "../request.ts";
+import { serverNow } from "../serverTime.ts";
 import { isSharedComputer } from "../session/sharedComputer.ts";
 import type { Transport } from "../../continuity/outbox/item.ts";
 import { cryptoOf } from "../sdk/internals.ts";
@@ -16,7 +19,7 @@ import { isEncryptedIn } from "./sendRights.ts";
 const BACKUP_WAIT_MS = 2_000;
 
 /** Throws if the user is not in the room, or if that is not known yet. */
-export function joinedRoom(client: MatrixClient, roomId: string): Room {
+function joinedRoom(client: MatrixClient, roomId: string): Room {
     const room = client.getRoom(roomId);
     if (room?.getMyMembership() === "join") return room;
 
@@ -27,12 +30,14 @@ export function joinedRoom(client: MatrixClient, roomId: string): Room {
 
 /** `unlockingTried`: a message that leaves before the sign-in has unlocked this device would lack its signature. */
 export function eventSender(client: MatrixClient, unlockingTried?: () => Promise<void>): Transport["send"] {
-    return async ({ roomId, txnId, type, content }, abortSignal) => {
+    return async ({ roomId, txnId, type, content, sendAt }, abortSignal) => {
         const room = joinedRoom(client, roomId);
         if (type === "m.room.redaction") return redact(client, roomId, txnId, content);
         if (isEncryptedIn(room, type)) await unlockingTried?.();
         const event = await encryptedIfRequired(client, room, { type, content, txnId });
         abortSignal?.throwIfAborted();
+        if (sendAt !== undefined) return schedule(client, event, txnId, sendAt);
+
         const segments = [roomId, "send", event.getWireType(), txnId].map(encodeURIComponent);
         const answer = await client.http.authedRequest<{ event_id: string }>(
             Method.Put,
@@ -46,7 +51,7 @@ export function eventSender(client: MatrixClient, unlockingTried?: () => Promise
 }
 
 /** Encrypts an event if the room requires it. `getWireType` and `getWireContent` return what the server receives. */
-export async function encryptedIfRequired(
+async function encryptedIfRequired(
     client: MatrixClient,
     room: Room,
     { type, content, txnId }: { type: string; content: Record<string, unknown>; txnId: string },
@@ -88,6 +93,15 @@ async function backUpKeys(client: MatrixClient): Promise<void> {
     const { flushKeyBackup, sleep } = await import("../sdk/crypto.ts");
     // After a failure, the SDK repeats the upload.
     await Promise.race([flushKeyBackup(client).catch(logged("sendEvent")), sleep(BACKUP_WAIT_MS)]);
+}
+
+/** A message whose time has passed is sent at once. Returns the id of the delay. */
+async function schedule(client: MatrixClient, event: MatrixEvent, txnId: string, sendAt: number): Promise<string> {
+    const path = apiPath`/rooms/${event.getRoomId() ?? ""}/delayed_event/${event.getWireType()}/${txnId}`;
+    const body = { delay_ms: Math.max(1, Math.round(sendAt - serverNow())), content: event.getWireContent() };
+    const options = { prefix: DELAYED_API };
+
+    return (await client.http.authedRequest<{ delay_id: string }>(Method.Put, path, undefined, body, options)).delay_id;
 }
 
 async function redact(

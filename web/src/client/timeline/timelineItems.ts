@@ -68,7 +68,7 @@ export class TimelineItems {
             }
             items.push(item);
         }
-        if (isLive) this.#addPending(items, room, unsent, me);
+        if (isLive) this.#addPending(items, room, unsent, pending);
 
         return items;
     }
@@ -129,11 +129,12 @@ export class TimelineItems {
         return shown;
     }
 
-    #addPending(items: TimelineItem[], room: Room, unsent: Map<string, PendingEvent>, me: string): void {
+    #addPending(items: TimelineItem[], room: Room, unsent: Map<string, PendingEvent>, pending: PendingChanges): void {
         for (const one of unsent.values()) {
             if (one.roomId !== room.roomId || !isConversation(one) || one.sendAt !== undefined) continue;
             if (one.eventId && items.some((item) => item.eventId === one.eventId)) continue;
-            if (relationsOf(one.content).thread === this.threadId) items.push(pendingItem(room, one, me));
+            if (relationsOf(one.content).thread === this.threadId)
+                items.push(withPendingChanges(pendingItem(room, one, room.myUserId), pending));
         }
     }
 }
