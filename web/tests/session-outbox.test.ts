@@ -7,12 +7,14 @@ import type { Session } from "../src/client/session/session.ts";
 import type { Transport } from "../src/continuity/outbox/item.ts";
 import { advance, memoryContinuity, SimCluster } from "./continuity/simulation.ts";
 
-const client = createClient({ baseUrl: "http://localhost", userId: "@me:localhost" });
-
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 async function open(send: Transport["send"]) {
+    /** The user's events that the server has, a page for each request. */
+    const pages: object[] = [];
+    const fetchFn = async () => Response.json(pages.shift() ?? { chunk: [] });
+    const client = createClient({ baseUrl: "http://localhost", userId: "@me:localhost", fetchFn });
     const cluster = new SimCluster(1);
     const continuity = memoryContinuity(cluster);
     await continuity.start();
@@ -20,6 +22,7 @@ async function open(send: Transport["send"]) {
     outbox.start(send, client);
     return {
         cluster,
+        pages,
         outbox,
         states: () => outbox.getSnapshot().map(({ content, state }) => `${content.body}: ${state}`),
     };
@@ -96,6 +99,23 @@ test("a deletion removes the sent message whose echo was missed, and its edit th
     outbox.follow({ kind: "deleted", roomId: "!r", eventId: "$1", deletion: null });
     await advance(10);
     expect(states()).toEqual(["two: sending"]);
+});
+
+test("a message that is taken back is deleted if the server has it, also behind an empty page", async () => {
+    const sent: unknown[] = [];
+    const { outbox, pages } = await open(async ({ content }) => {
+        if (content.body === "wrong") throw new TypeError("the response is lost");
+        return `$${sent.push(content.redacts ?? content.body)}`;
+    });
+    const txnId = await sayIn(outbox, "wrong");
+    await advance(10);
+    const event = (event_id: string, transaction_id: string) => ({ event_id, unsigned: { transaction_id } });
+    pages.push({ chunk: [], end: "next" }, { chunk: [event("$other", "other"), event("$wrong", txnId)] });
+
+    expect(await outbox.discard(txnId)).toBe(true);
+    expect(outbox.unsent()).toMatchObject([{ isDeletion: true }]);
+    await sayIn(outbox, "right");
+    await expect.poll(() => advance(1_000).then(() => sent)).toEqual(["$wrong", "right"]);
 });
 
 test("signing out waits for a held deletion, and lists one that the server cannot take", async () => {
