@@ -3,6 +3,8 @@
 import { readFileSync } from "node:fs";
 import { act } from "react";
 import { beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { previewOf } from "../src/client/events/preview.ts";
+import { searchDocOf } from "../src/client/search/searchDoc.ts";
 import { language, t } from "../src/i18n/i18n.ts";
 import { foldCase } from "../src/model/folding.ts";
 import { plainText } from "../src/model/plainText.ts";
@@ -81,6 +83,14 @@ test("joined lines keep their directions", () => {
     expect(singleLine(text, null)).toBe(isolated);
     expect(pollOf(pollContent(text, ["a"], true, 1, () => "a"))?.question).toBe(isolated);
     expect(singleLine(`\u2067${HEBREW}\n\u2069\u202e1 - 0 - 2`, null), "the author cannot escape").toBe(isolated);
+});
+
+test("previews and search results keep directions and strokes", () => {
+    const content = { type: "text", body: `${HEBREW}\n10 5`, html: `${HEBREW}<br><s>10</s> 5`, style: "text" };
+    const message = { eventId: "$a", sender: { id: "@a:x", name: "A" }, content } as MessageItem;
+
+    expect(previewOf(message)).toMatchObject({ text: `\u2068${HEBREW}\u2069 ↵ \u20681̶0̶ 5\u2069` });
+    expect(searchDocOf("!a", message)?.text).toBe(`${HEBREW}\n1̶0̶ 5`);
 });
 
 test("every block of a message chooses the direction for each line", async () => {

@@ -12,8 +12,8 @@ export function withoutReplyFallback(body: string): string {
 }
 
 /** Empty if the content has no text. Its sender controls every field. */
-export function messageLine(content: Record<string, unknown>): string {
+export function messageLine(content: Record<string, unknown>, most?: number): string {
     // A request for approval ends with a link for other clients.
     const words = (content[APPROVAL_FIELD] as { text?: unknown } | null | undefined)?.text ?? content.body;
-    return typeof words === "string" ? singleLine(withoutReplyFallback(words), content.formatted_body) : "";
+    return typeof words === "string" ? singleLine(withoutReplyFallback(words), content.formatted_body, most) : "";
 }

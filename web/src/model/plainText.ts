@@ -16,7 +16,8 @@ const HTML_MAX = 65_536;
 /** Deeper elements are ignored, unless they add an effect. */
 const DEPTH_MAX = 100;
 
-const translation = (from: string, to: string): Map<string, string> =>
+/** Maps each character of `from` to the one at the same place in `to`. */
+export const translation = (from: string, to: string): Map<string, string> =>
     new Map([...from].map((sign, at) => [sign, [...to][at]!]));
 
 const RAISED = translation("0123456789+-−–=()adehinorst®™*† ", "⁰¹²³⁴⁵⁶⁷⁸⁹⁺⁻⁻⁻⁼⁽⁾ᵃᵈᵉʰⁱⁿᵒʳˢᵗ®™*† ");

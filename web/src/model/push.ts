@@ -134,7 +134,7 @@ function fill(text: string, values: Record<string, string>): string {
 function textOf(content: unknown, { showsText }: PushSettings): string {
     const fields = (content ?? {}) as Record<string, unknown>;
     const hasSpoiler = typeof fields.formatted_body === "string" && fields.formatted_body.includes("data-mx-spoiler");
-    return showsText && !hasSpoiler ? cleanName(messageLine(fields), "", BODY_LENGTH_MAX) : "";
+    return showsText && !hasSpoiler ? messageLine(fields, BODY_LENGTH_MAX) : "";
 }
 
 /** The notification for a push. `content` is that of the push, or undefined if it cannot be decrypted. */

@@ -11,5 +11,5 @@ export function previewOf({ content, own, sender: { id, name } }: MessageItem): 
 
     const line = content.type === "text" ? singleLine(content.summary ?? content.body, content.html, TEXT_MAX) : "";
 
-    return { kind: "text", ...about, text: cleanName(line, "…", TEXT_MAX) };
+    return { kind: "text", ...about, text: line || "…" };
 }

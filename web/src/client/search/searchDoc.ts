@@ -1,4 +1,5 @@
 /** What the search knows of a message. */
+import { plainText } from "../../model/plainText.ts";
 import { pollOf } from "../../model/poll.ts";
 import type { HitKind, SearchDoc } from "../../model/search.ts";
 import type { MessageContent, MessageItem } from "../../model/timeline.ts";
@@ -6,11 +7,13 @@ import type { MessageContent, MessageItem } from "../../model/timeline.ts";
 const KINDS = { image: "picture", video: "picture", audio: "voice", voice: "voice", file: "file" } as const;
 
 function wordsOf(content: MessageContent): { text: string; kind: HitKind } {
-    if (content.type === "text" || content.type === "location") return { text: content.body, kind: "text" };
+    if (content.type === "text") return { text: plainText(content.body, content.html), kind: "text" };
+    if (content.type === "location") return { text: content.body, kind: "text" };
     if (content.type === "poll") return { text: pollOf(content.raw)?.question ?? "", kind: "poll" };
     if (!("caption" in content)) return { text: "", kind: "text" };
 
-    return { text: [content.caption, content.file.name].filter(Boolean).join("\n"), kind: KINDS[content.type] };
+    const caption = content.caption && plainText(content.caption, content.captionHtml);
+    return { text: [caption, content.file.name].filter(Boolean).join("\n"), kind: KINDS[content.type] };
 }
 
 /** Null for a deleted message, and for one from before the user had joined, whose key is not missing. */

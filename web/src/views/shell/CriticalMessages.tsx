@@ -2,6 +2,7 @@
 import { OctagonAlert } from "lucide-react";
 import { reactionContent } from "../../model/compose.ts";
 import { cleanLines } from "../../model/names.ts";
+import { plainText } from "../../model/plainText.ts";
 import { ACKNOWLEDGEMENT } from "../../model/reactions.ts";
 import type { RoomSummary } from "../../model/roomSummary.ts";
 import { clockTime } from "../../model/time.ts";
@@ -48,7 +49,8 @@ function CriticalMessage({ room, eventId }: { room: RoomSummary; eventId: string
     if (!item || item.content.type === "deleted") return null;
 
     const { content, sender, at } = item;
-    const text = content.type === "text" ? content.body : "caption" in content ? content.caption : null;
+    const caption = "caption" in content && content.caption ? plainText(content.caption, content.captionHtml) : null;
+    const text = content.type === "text" ? plainText(content.body, content.html) : caption;
     const confirm = (): void =>
         void client.messages.send(room.id, "m.reaction", reactionContent(eventId, ACKNOWLEDGEMENT));
 

@@ -14,13 +14,11 @@ const KINDS: Partial<Record<MessageContent["type"], TranslationKey>> = {
     locked: "rooms.locked",
     deleted: "rooms.deleted",
 };
-const TEXT_MAX = 200;
 
 export function MessageSummary({ item }: { item: MessageItem }) {
     const t = useTranslation();
     const { content } = item;
-    if (content.type === "text")
-        return <bdi>{singleLine(content.body, content.html).slice(0, TEXT_MAX).replace(/\s+/g, " ")}</bdi>;
+    if (content.type === "text") return <bdi>{singleLine(content.body, content.html)}</bdi>;
     if (content.type === "file") return <bdi>{content.file.name}</bdi>;
     if (content.type === "locked" && content.isEdit) return <span>{t("timeline.editLocked")}</span>;
     const kind = KINDS[content.type];

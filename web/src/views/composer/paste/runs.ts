@@ -1,5 +1,6 @@
 /** Writes styled text in the composer's notation, which also reads well as plain text. */
 import { formatMarkdown } from "../../../model/markdown.ts";
+import { crossedOut, translation } from "../../../model/plainText.ts";
 
 export interface Run {
     text: string;
@@ -8,11 +9,6 @@ export interface Run {
     source?: string;
 }
 
-const translation = (from: string, to: string): Map<string, string> =>
-    new Map([...from].map((sign, at) => [sign, [...to][at]!]));
-
-const RAISED = translation("0123456789+-−–=()adehinorst®™*† ", "⁰¹²³⁴⁵⁶⁷⁸⁹⁺⁻⁻⁻⁼⁽⁾ᵃᵈᵉʰⁱⁿᵒʳˢᵗ®™*† ");
-const LOWERED = translation("0123456789+-−=() ", "₀₁₂₃₄₅₆₇₈₉₊₋₋₌₍₎ ");
 const SYMBOL = translation(
     "abcdefghiklmnopqrstuwxyzDFGLPQSWXY£³´¸¹»¬\u00ad®¯¥·",
     "αβχδεφγηικλμνοπθρστυωξψζΔΦΓΛΠΘΣΩΞΨ≤≥×÷≠≈←↑→↓∞•",
@@ -22,11 +18,6 @@ const WINGDINGS = translation("ßàáâçèéêûüýþ¨oJL§", "←→↑↓�
 /** Whether the two would be read as one number if nothing stood between them. */
 export function formNumber(left: Run | undefined, right: Run): boolean {
     return left?.mark === right.mark && /\d$/.test(left.text) && /^\d/.test(right.text);
-}
-
-export function shifted(text: string, isRaised: boolean): string {
-    const signs = [...text].map((sign) => (isRaised ? RAISED : LOWERED).get(sign));
-    return signs.every(Boolean) ? signs.join("") : `${isRaised ? "^" : "_"}(${text})`;
 }
 
 /** In the font Symbol, "mg" is micrograms. Word also writes such signs from U+F000 on. */
@@ -52,7 +43,7 @@ export function lineOf(runs: readonly Run[]): string {
         const after = next?.mark && /^\S/.test(next.text) ? "x" : (next?.text.slice(0, 2) ?? "");
         const html = mark && formatMarkdown(line.slice(-1) + marked + after).html;
         if (html && !html.includes(mark)) line += marked;
-        else line += mark === "~~" ? text.replace(/\S/gu, "$&\u0336") : text;
+        else line += mark === "~~" ? crossedOut(text) : text;
     }
     return line.replace(/ +/g, " ").replace(/^ /, "").replaceAll("\u00a0", " ").trimEnd();
 }
