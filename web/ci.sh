@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The steps of `cargo xtask ci` for the web client: `check` (types, layers, tests, budget) with its part `unit`,
+# The steps of `cargo xtask ci` for the web client: `check` (types, style, layers, the harness, the budget), `unit`,
 # and `e2e` (tests with Chromium and the compiled server) with its part `journeys`.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
@@ -8,7 +8,6 @@ case "${1:-}" in
 check)
   ./build.sh --packages
   npm run --silent check
-  npm test --silent
   npm run --silent test:harness
   ./build.sh
   npm run --silent budget
@@ -20,14 +19,6 @@ unit)
 e2e | journeys)
   ./build.sh --packages
   ./build.sh
-  if [ -z "${CHROMIUM:-}" ] && ! type chromium chromium-headless-shell >/dev/null 2>&1; then
-    as_root=()
-    [ "$(id -u)" -eq 0 ] || as_root=(sudo)
-    echo "installing chromium"
-    "${as_root[@]}" apt-get update -qq
-    "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
-      -o Dpkg::Use-Pty=0 chromium chromium-headless-shell >/dev/null
-  fi
   [ "$1" = e2e ] || exec npm run --silent e2e -- --journeys
   npm run --silent e2e
   ;;

@@ -1,4 +1,4 @@
-# The suites of ./test --all, and a whole release with its check of advisories. See docs/contributors/release.md.
+# ./test --full, the suites of ./test --all, and a whole release with its check of advisories. See docs/contributors/release.md.
 name: Nightly
 
 on:
@@ -10,6 +10,22 @@ permissions:
   contents: read
 
 jobs:
+  full:
+    runs-on: ubuntu-24.04
+    container:
+      image: rust:1.100.1-bookworm
+      # The tests create namespaces and mounts.
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: ./.github/actions/prepare
+        with:
+          job: test
+      - run: CI=true ./test --full
+
   suites:
     # GitHub ends a job after six hours.
     strategy:

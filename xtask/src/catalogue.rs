@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context, Result};
-use serde::{Deserialize, Deserializer};
+use serde::{Deserialize, Deserializer, de::Error as _};
 
 use crate::checkout::Checkout;
 
@@ -19,6 +19,9 @@ pub(crate) struct Catalogue {
     /// The paths of each subject that is no package.
     #[serde(default)]
     pub(crate) subjects: BTreeMap<String, Words>,
+    /// What tests can need, by name.
+    #[serde(default, deserialize_with = "parse_needs")]
+    pub(crate) needs: BTreeMap<String, Need>,
     /// The test files by the name of their step. Parsing moves them into the steps.
     #[serde(default)]
     tests: BTreeMap<String, BTreeMap<String, toml::Value>>,
@@ -26,7 +29,7 @@ pub(crate) struct Catalogue {
 
 /// A command that must pass.
 #[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Step {
     pub(crate) name: String,
     pub(crate) run: String,
@@ -44,6 +47,10 @@ pub(crate) struct Step {
     pub(crate) reads: Words,
     #[serde(default)]
     pub(crate) needs: Words,
+    tests_of: Option<String>,
+    /// The needs of the test files of the step that `tests_of` names.
+    #[serde(skip)]
+    pub(crate) borrowed_needs: Vec<String>,
     #[serde(default)]
     pub(crate) quick: bool,
     server: Option<bool>,
@@ -55,6 +62,7 @@ pub(crate) struct Step {
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Tier {
     Usual,
+    Linters,
     Full,
     Changed,
 }
@@ -85,6 +93,39 @@ pub(crate) struct Test {
     pub(crate) real_time: bool,
 }
 
+/// A program, a library or a property of the machine.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields, rename_all = "kebab-case")]
+pub(crate) struct Need {
+    pub(crate) packages: Words,
+    pub(crate) prepare: Option<String>,
+    pub(crate) check: Option<String>,
+    pub(crate) programs: Words,
+    pub(crate) shown: Option<String>,
+    pub(crate) ci_only: bool,
+}
+
+fn parse_needs<'de, D: Deserializer<'de>>(deserializer: D) -> Result<BTreeMap<String, Need>, D::Error> {
+    let parse = |(name, entry): (String, toml::Value)| {
+        let mut need = match entry {
+            toml::Value::String(packages) => Need { packages: Words(packages), ..Need::default() },
+            table => table.try_into().map_err(|error| D::Error::custom(format!("`{name}`: {error}")))?,
+        };
+        if need.check.is_none() && need.programs.is_empty() {
+            need.programs = Words(name.clone());
+        }
+        Ok((name, need))
+    };
+    BTreeMap::deserialize(deserializer)?.into_iter().map(parse).collect()
+}
+
+impl Need {
+    /// Returns the names under which `PATH` would have its programs.
+    pub(crate) fn program_names(&self) -> impl Iterator<Item = &str> {
+        self.programs.iter().filter_map(|path| path.rsplit('/').next())
+    }
+}
+
 /// A list that is separated by spaces.
 #[derive(Debug, Default)]
 pub(crate) struct Words(String);
@@ -98,6 +139,10 @@ impl<'de> Deserialize<'de> for Words {
 impl Words {
     pub(crate) fn iter(&self) -> impl Iterator<Item = &str> {
         self.0.split_whitespace()
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.iter().next().is_none()
     }
 }
 
@@ -121,7 +166,26 @@ impl Catalogue {
                 step.tests.push(Test { path: format!("{}{key}", step.folder), ..test });
             }
         }
+
+        catalogue.borrow_needs()?;
         Ok(catalogue)
+    }
+
+    fn borrow_needs(&mut self) -> Result<()> {
+        let needs_of_tests = |step: &Step| -> Vec<String> {
+            step.tests.iter().flat_map(|test| test.needs.iter()).map(str::to_owned).collect()
+        };
+        let by_step: BTreeMap<_, _> =
+            self.steps.iter().map(|step| (step.name.clone(), needs_of_tests(step))).collect();
+
+        for step in &mut self.steps {
+            let Some(other) = &step.tests_of else { continue };
+            let needs = by_step
+                .get(other)
+                .with_context(|| format!("`tests-of` names `{other}`, which is no step"))?;
+            step.borrowed_needs.clone_from(needs);
+        }
+        Ok(())
     }
 
     /// Returns the paths of the test files of all steps.
@@ -232,6 +296,10 @@ mod tests {
             format!("{:#}", Catalogue::parse(&text).unwrap_err())
         };
         assert!(error("tests.a.file = { subjects = 'x', realtime = true }").contains("`realtime`"));
+        assert!(error("needs.x = { package = 'x' }").contains("`package`"));
+        assert!(
+            error("suites = [{ name = 'b', run = '', tests-of = 'c' }]").contains("`c`, which is no step")
+        );
         assert!(error("tests.b.file = 'x'").contains("[tests.b] belongs to no step"));
     }
 }

@@ -2,6 +2,7 @@
 
 mod changes;
 mod durations;
+mod hidden_programs;
 mod needs;
 mod output;
 mod passes;
@@ -17,26 +18,30 @@ use anyhow::{Context, Result, bail};
 use crate::catalogue::{Catalogue, Step, Tier};
 use crate::checkout::Checkout;
 use crate::ci::changes::Graph;
+use crate::ci::needs::Needs;
 use crate::ci::passes::Passes;
 use crate::ci::runner::{Outcome, Runner, Verdict};
 use crate::ci::schedule::Job;
 
 const USAGE: &str = "\
-usage: ./test [--full | --changed | --all | --suites I/N] [--quick] [--only STEP] [--may-skip STEP] [--list]
+usage: ./test [--linters | --full | --changed | --all | --suites I/N] [--quick] [--only STEP] [--may-skip STEP] [--list | --install]
        ./test --replay A..B
 
-Runs the unit tests, the capabilities and the main browser journeys. tests/catalogue.toml lists all tests.
+Runs the unit tests, the capabilities and the main browser journeys. tests/catalogue.toml lists all tests and
+what they need. What is missing for the selected steps is installed first.
 
-  --full           also run the linters, fuzzing, the drills and more browser tests, as CI does
+  --linters        also run the linters and type checkers, as CI does
+  --full           also run the linters, fuzzing, the drills and more browser tests
   --changed        run the tests that the changes since the upstream branch can affect, or without such a
                    branch, the changes since the last commit
   --all            also run the suites with other programs, for several hours. A step that has passed is not
-                   repeated until something that it depends on changes. Suites whose programs are missing are skipped
+                   repeated until something that it depends on changes. Services are installed only with CI=true
   --suites I/N     run share I of N of the suites that --all adds, so that N machines can divide them
   --quick          skip the steps that build and run a whole server
   --only STEP      run only this step, of any tier; can be repeated
   --may-skip STEP  with CI=true, accept that this step is skipped or not measurable; can be repeated
-  --list           print the steps and what they run
+  --list           print the steps, what they run and what they need
+  --install        only install what the steps need
   --replay A..B    print what --changed selects for each of these commits
 ";
 
@@ -50,6 +55,7 @@ enum Scope {
     Changed,
     #[default]
     Usual,
+    Linters,
     Full,
     All,
     /// The suites of one of several machines. `number` is from 1 to `count`.
@@ -70,11 +76,20 @@ impl Scope {
     }
 }
 
+/// What happens with the selected steps.
+#[derive(Debug, Default, PartialEq, Eq)]
+enum Action {
+    List,
+    Install,
+    #[default]
+    Run,
+}
+
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Options {
     scope: Scope,
     quick: bool,
-    list: bool,
+    action: Action,
     only: Vec<String>,
     may_skip: Vec<String>,
     replay: Option<String>,
@@ -89,11 +104,13 @@ impl Options {
             let mut value = |what| args.next().cloned().with_context(|| format!("{arg} needs {what}"));
             match arg.as_str() {
                 "--changed" => options.scope = Scope::Changed,
+                "--linters" => options.scope = Scope::Linters,
                 "--full" => options.scope = Scope::Full,
                 "--all" => options.scope = Scope::All,
                 "--suites" => options.scope = Scope::parse_share(&value("a share such as 2/8")?)?,
                 "--quick" => options.quick = true,
-                "--list" => options.list = true,
+                "--list" => options.action = Action::List,
+                "--install" => options.action = Action::Install,
                 "--only" => options.only.push(value("the name of a step")?),
                 "--may-skip" => options.may_skip.push(value("the name of a step")?),
                 "--replay" => options.replay = Some(value("a range of commits")?),
@@ -127,6 +144,10 @@ impl Options {
                 prepared(catalogue, whole(Step::is_suite).skip(number - 1).step_by(count).collect())
             }
             Scope::Usual => whole(|step| step.tiers.contains(&Tier::Usual)).collect(),
+            Scope::Linters => {
+                whole(|step| step.tiers.contains(&Tier::Usual) || step.tiers.contains(&Tier::Linters))
+                    .collect()
+            }
             Scope::Full => whole(|step| step.tiers.contains(&Tier::Full)).collect(),
             Scope::All => whole(|step| step.tiers.contains(&Tier::Full) || step.is_suite()).collect(),
         };
@@ -166,8 +187,15 @@ pub(crate) fn run(checkout: &Checkout, args: &[String]) -> Result<bool> {
     }
 
     let jobs = options.select(checkout, &catalogue)?;
-    if options.list {
-        jobs.iter().for_each(|job| println!("{:20} {}", job.step.name, job.command()));
+    if options.action == Action::List {
+        jobs.iter().for_each(print_job);
+        return Ok(true);
+    }
+
+    let is_ci = env::var_os("CI").is_some_and(|value| value == "true");
+    let needs = Needs { checkout, catalogue: &catalogue };
+    needs.install(&jobs, is_ci)?;
+    if options.action == Action::Install {
         return Ok(true);
     }
 
@@ -181,11 +209,12 @@ pub(crate) fn run(checkout: &Checkout, args: &[String]) -> Result<bool> {
     let builds_programs = jobs.iter().any(|job| job.step.name == PROGRAMS);
     let runner = Runner {
         checkout,
+        needs,
         target,
         passes,
         builds_programs,
         has_current_programs: AtomicBool::new(builds_programs),
-        is_ci: env::var_os("CI").is_some_and(|value| value == "true"),
+        is_ci,
         may_skip: &options.may_skip,
     };
 
@@ -193,6 +222,14 @@ pub(crate) fn run(checkout: &Checkout, args: &[String]) -> Result<bool> {
     let outcomes = schedule::run_all(&jobs, |job| runner.judge(job))?;
     print_summary(&outcomes, started.elapsed());
     Ok(!outcomes.iter().any(|outcome| matches!(outcome.verdict, Verdict::Failed(_))))
+}
+
+fn print_job(job: &Job<'_>) {
+    println!("{:20} {}", job.step.name, job.command());
+    let needs = Vec::from_iter(job.needs());
+    if !needs.is_empty() {
+        println!("{:20} needs {}", "", needs.join(" "));
+    }
 }
 
 fn print_summary(outcomes: &[Outcome], total: Duration) {
@@ -252,6 +289,15 @@ mod tests {
     fn quick_skips_slow_steps_and_only_selects_steps() {
         assert_eq!(select("--quick").unwrap(), ["nats", "client", "web-unit", "unit", "packages"]);
         assert_eq!(select("--only sdks --only tidy").unwrap(), ["tidy", "sdks"]);
+    }
+
+    #[test]
+    fn the_linters_are_added_to_the_usual_steps() {
+        let (usual, mut added) = (select("").unwrap(), select("--linters").unwrap());
+        assert!(usual.iter().all(|step| added.contains(step)));
+
+        added.retain(|step| !usual.contains(step));
+        assert_eq!(added, ["format", "tidy", "web", "scripts", "licences", "switches", "clippy"]);
     }
 
     #[test]

@@ -22,7 +22,7 @@ use crate::checkout::Checkout;
 const USAGE: &str = "\
 usage: cargo xtask TASK
 
-  setup             install missing dependencies for building and testing (Debian 12)
+  setup [OPTIONS]   install what the build and ./test with these options need (Debian 12)
   dev [OPTIONS]     build and run a server for development (see `cargo xtask dev --help`)
   cluster [OPTIONS] run three nodes and three NATS servers on loopback (see `cargo xtask cluster --help`)
   drill NAME        inject faults into a cluster under load, and check the clients' history (`cargo xtask drill list`)
@@ -57,7 +57,7 @@ fn run(args: &[String]) -> Result<bool> {
     };
     let checkout = Checkout::find()?;
     match task.as_str() {
-        "setup" => setup::run(&checkout),
+        "setup" => setup::run(&checkout, rest),
         "dev" => dev::run(&checkout, rest),
         "cluster" => cluster::cluster(&checkout, rest),
         "drill" => cluster::drill(&checkout, rest),

@@ -73,7 +73,9 @@ fn exit(status: ExitStatus) -> Exit {
 /// Kills a process with its descendants, which are found by their parent ids. They have no process group of their own,
 /// so that Ctrl-C reaches them.
 fn kill_tree(child: &mut Child) -> Result<()> {
-    Command::new("kill").arg("-KILL").args(tree_of(child.id())?.iter().map(u32::to_string)).status()?;
+    // The shell has its own `kill`, while the program is not among Debian's essential ones.
+    let ids = tree_of(child.id())?.iter().map(u32::to_string).collect::<Vec<_>>().join(" ");
+    Command::new("sh").args(["-c", &format!("kill -KILL {ids}")]).status()?;
     child.wait()?;
     Ok(())
 }

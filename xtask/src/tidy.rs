@@ -7,6 +7,7 @@ mod documents;
 mod layers;
 mod manifests;
 mod names;
+mod needs;
 mod sources;
 
 use std::fmt;
@@ -69,7 +70,9 @@ fn check_files(checkout: &Checkout, files: &[PathBuf]) -> Result<Vec<Finding>> {
     findings.extend(documents::check(&texts, files));
 
     let names: Vec<_> = files.iter().filter_map(|file| file.to_str()).collect();
-    findings.extend(catalogue::check(&Catalogue::read(checkout)?, &packages(checkout)?, &names, &texts));
+    let tests = Catalogue::read(checkout)?;
+    findings.extend(catalogue::check(&tests, &packages(checkout)?, &names, &texts));
+    findings.extend(needs::check(&tests, &texts));
 
     let mut manifests = Vec::new();
     let mut rust_sources = Vec::new();

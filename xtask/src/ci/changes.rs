@@ -22,7 +22,7 @@ const EVERYTHING: &str = "everything";
 /// The package that depends on all parts of the server.
 const SERVER: &str = "alphorn";
 
-/// Nearly all browser tests import the files of this subject, so they select the group of CI instead of each importer.
+/// Nearly all browser tests import the files of this subject, so they select the group of `--full` instead of each importer.
 const BROWSER_HARNESS: &str = "browsers";
 
 /// The subject of the documents that are built into the program, or whose commands are tested.

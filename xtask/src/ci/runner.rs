@@ -10,7 +10,8 @@ use anyhow::Result;
 
 use super::PREPARATION;
 use super::durations::Durations;
-use super::needs;
+use super::hidden_programs::HiddenPrograms;
+use super::needs::Needs;
 use super::output::{self, Findings};
 use super::passes::Passes;
 use super::schedule::Job;
@@ -34,6 +35,7 @@ const OUTPUT_TIMEOUT: Duration = Duration::from_secs(2);
 
 pub(super) struct Runner<'a> {
     pub(super) checkout: &'a Checkout,
+    pub(super) needs: Needs<'a>,
     /// Cargo's target folder.
     pub(super) target: PathBuf,
     pub(super) passes: Passes,
@@ -88,7 +90,7 @@ impl Runner<'_> {
         println!("\n=== {name}: {}", job.command());
         let started = Instant::now();
         let mut findings = Findings::default();
-        let missing = needs::missing(self.checkout, job.step);
+        let missing = self.needs.missing(job.step);
 
         let mut verdict = if self.passes.contains(name) {
             Verdict::PassedEarlier
@@ -135,7 +137,12 @@ impl Runner<'_> {
         let is_active = || {
             lines.try_iter().map(&mut read).count() > 0 || is_compiling(std::process::id()).unwrap_or(false)
         };
-        let exit = run_watched(self.command(job).stdout(writer), silence_max, is_active)?;
+        let hidden = HiddenPrograms::create(self.needs.undeclared_programs(job))?;
+        let exit = run_watched(
+            self.command(job).env("PATH", hidden.path()?).stdout(writer),
+            silence_max,
+            is_active,
+        )?;
         // A process that a test has left behind may keep the pipe open.
         std::iter::from_fn(|| lines.recv_timeout(OUTPUT_TIMEOUT).ok()).for_each(read);
 
@@ -147,7 +154,7 @@ impl Runner<'_> {
         Ok(match exit {
             Exit::Success if findings.not_measurable.is_empty() => Verdict::Passed,
             Exit::Success => Verdict::NotMeasurable(findings.not_measurable.join("; ")),
-            Exit::Failure(status) => Verdict::Failed(format!("failed ({status})")),
+            Exit::Failure(status) => Verdict::Failed(format!("failed ({status}){}", hidden.hint())),
             Exit::TimedOut => Verdict::Failed(format!("hung for {} s", silence_max.as_secs())),
         })
     }
@@ -187,15 +194,18 @@ mod tests {
 
     const SMALL_MACHINE: &str = "run = 'echo NOT MEASURABLE two cores'";
     const MISSING_PROGRAM: &str = "run = 'false', needs = 'sh no-such-program'";
+    const NEEDS: &str = "needs = { sh = { check = 'true' }, no-such-program = {}, date = {} }";
 
     /// Returns the verdict on a step with these fields, and the durations that it has recorded.
     fn judge(fields: &str, is_ci: bool, may_skip: &[String]) -> (String, String) {
         let folder = tempfile::tempdir().unwrap();
         // With this turn, its output has a label. Otherwise the step `unit` would take these lines for its own.
-        let text = format!("steps = [{{ name = 'step', turn = 'waits', {fields} }}]");
+        let text = format!("steps = [{{ name = 'step', turn = 'waits', {fields} }}]\n{NEEDS}");
         let catalogue = Catalogue::parse(&text).unwrap();
+        let checkout = Checkout::at(folder.path());
         let runner = Runner {
-            checkout: &Checkout::at(folder.path()),
+            checkout: &checkout,
+            needs: Needs { checkout: &checkout, catalogue: &catalogue },
             target: folder.path().to_owned(),
             passes: Passes::default(),
             builds_programs: false,
@@ -223,6 +233,18 @@ mod tests {
     }
 
     #[test]
+    fn a_step_cannot_use_an_installed_program_that_it_does_not_declare() {
+        let verdict =
+            |needs| judge(&format!("run = 'date', tiers = ['usual'], needs = '{needs}'"), false, &[]).0;
+
+        assert_eq!(verdict("date"), "passed");
+        assert_eq!(
+            verdict(""),
+            "failed (exit status: 127), and started what its needs in tests/catalogue.toml lack: date"
+        );
+    }
+
+    #[test]
     fn ci_skips_only_the_steps_that_it_names() {
         for fields in [SMALL_MACHINE, MISSING_PROGRAM] {
             assert!(judge(fields, true, &["other".to_owned()]).0.starts_with("failed, because CI"));
@@ -247,6 +269,7 @@ mod tests {
             let graph = Graph::read(&checkout, &catalogue).unwrap();
             let runner = Runner {
                 checkout: &checkout,
+                needs: Needs { checkout: &checkout, catalogue: &catalogue },
                 target: target.path().to_owned(),
                 passes: Passes::open(&checkout, &graph, &jobs, target.path()).unwrap(),
                 builds_programs: true,

@@ -1,6 +1,8 @@
 //! The order of steps. After the first ones, two run at a time: one that mostly waits for servers, and one that mostly computes.
 //! The rest, which includes all that judge real time, run alone at the end.
 
+use std::collections::BTreeSet;
+
 use anyhow::Result;
 
 use crate::catalogue::{Step, Test, Turn};
@@ -32,6 +34,13 @@ impl<'a> Job<'a> {
         let filters = self.tests.iter().map(|test| test.filter());
         let filters = filters.filter(|filter| !(self.is_whole() && filter.ends_with("::")));
         filters.fold(self.step.run.clone(), |command, filter| format!("{command} {filter}"))
+    }
+
+    /// Returns the names of what the step and the selected test files need.
+    pub(super) fn needs(&self) -> BTreeSet<&'a str> {
+        let of_tests = self.tests.iter().flat_map(|test| test.needs.iter());
+        let borrowed = self.step.borrowed_needs.iter().map(String::as_str);
+        self.step.needs.iter().chain(of_tests).chain(borrowed).collect()
     }
 
     pub(super) fn turn(&self) -> Turn {

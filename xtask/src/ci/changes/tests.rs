@@ -43,7 +43,7 @@ fn a_package_selects_the_tests_of_all_that_depend_on_it() {
 #[test]
 fn the_pages_of_a_feature_select_its_browser_tests() {
     check("web/src/views/approvals/Page.tsx", "web approvals.mjs", "web-e2e calls.mjs capabilities");
-    check("web/src/main.tsx", "web web-e2e catch-up", "capabilities journeys");
+    check("web/src/main.tsx", "web web-unit web-e2e catch-up", "capabilities journeys");
     check("web/e2e/harness.mjs", "web-e2e", "web-features");
 }
 
