@@ -1,5 +1,7 @@
 //! Deleting a message also deletes its edits, files, search results and notification counts.
 
+pub(crate) mod changes_in_gaps;
+
 use std::time::Duration;
 
 use alphorn_tests::gateway::Gateway;
@@ -11,14 +13,14 @@ fn text(body: &str) -> Value {
     json!({"msgtype": "m.text", "body": body})
 }
 
-fn edit(event: &str, body: &str) -> Value {
+pub(crate) fn edit(event: &str, body: &str) -> Value {
     json!({
         "msgtype": "m.text", "body": format!("* {body}"), "m.new_content": text(body),
         "m.relates_to": {"rel_type": "m.replace", "event_id": event},
     })
 }
 
-async fn users_in_a_room(server: &Server) -> (User, User, String) {
+pub(crate) async fn users_in_a_room(server: &Server) -> (User, User, String) {
     let (alice, bob) = (server.register("alice").await, server.register("bob").await);
     let room = alice.create_room(json!({"preset": "private_chat", "invite": [bob.user_id]})).await;
     bob.join(&room).await;

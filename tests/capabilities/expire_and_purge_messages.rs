@@ -7,6 +7,7 @@ use alphorn_tests::{Server, User, segment};
 use serde_json::{Value, json};
 
 use crate::admin_api::{ADMIN, administrator};
+use crate::delete_messages::{edit, users_in_a_room};
 
 const DAY: u64 = 24 * 3_600_000;
 
@@ -219,4 +220,26 @@ async fn administrators_can_set_and_limit_the_retention_of_rooms() {
     change(json!({"message_lifetime_min_ms": 5_000})).await.expect_ok();
     assert_eq!(policy().await, json!({"policies": {}, "limits": {"max_lifetime": {"min": 5_000}}}));
     change(json!({"message_lifetime_default_ms": 2_000})).await.expect_error(400, "M_INVALID_PARAM");
+}
+
+#[tokio::test]
+async fn an_edit_disappears_with_the_message_that_has_expired() {
+    let server = Server::builder().moving_clock().start().await;
+    let (alice, bob, room) = users_in_a_room(&server).await;
+    let message = alice.send_text(&room, "a secret").await;
+    server.advance(Duration::from_millis(2 * DAY)).await;
+    let correction = alice.send(&room, "m.room.message", edit(&message, "another secret")).await;
+    alice.send_text(&room, "a young message").await;
+    assert!(all_responses(&bob, &room, &correction).await.contains("another secret"));
+
+    // The message is hidden at first, and then removed.
+    alice.send_state(&room, "m.room.retention", "", json!({"max_lifetime": DAY})).await;
+    for _ in 0..2 {
+        for event in [&message, &correction] {
+            let seen = all_responses(&bob, &room, event).await;
+            assert!(!seen.contains("secret") && seen.contains("a young message"), "{seen}");
+        }
+        server.pass(Duration::from_hours(3), Duration::from_hours(1)).await;
+    }
+    assert!(!crate::purge_history::log_contains(&server, "a secret"));
 }

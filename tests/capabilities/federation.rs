@@ -1,6 +1,7 @@
 //! Federation between sites and other servers.
 
 mod alerts;
+mod changes;
 mod confidentiality;
 mod directories;
 mod edge;

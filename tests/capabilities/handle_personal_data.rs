@@ -1,5 +1,7 @@
 //! Person files and erasure. The tests read the log and the data directory themselves, without the server's data map.
 
+pub(crate) mod announcements;
+
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -336,6 +338,9 @@ async fn holds_and_classes_defer_an_erasure_and_the_person_does_not_see_them() {
         ["planted message", "held words", "classified words"].map(|words| log.contains(words))
     };
     assert_eq!(remaining(), [true, true, true]);
+    let is_announced =
+        async || announcements::targets(&ben.messages(&ward.room).await).contains(&ward.message);
+    assert!(!is_announced().await);
     for (id, expected) in [("person", [false, true, true]), ("room", [false, false, true])] {
         let release = json!({ "release_hold": { "hold_id": id } });
         let proposal = ben.post(&format!("{compliance}/changes"), release).await.expect_ok();
@@ -344,6 +349,7 @@ async fn holds_and_classes_defer_an_erasure_and_the_person_does_not_see_them() {
         until("the erasure continues", async || remaining() == expected).await;
     }
     ward.wait_for_erasure("deferred").await;
+    assert!(is_announced().await);
     let files =
         database(server).query_row("SELECT count(*) FROM media WHERE deleted = 0", [], |row| row.get(0));
     assert_eq!(files, Ok(1));

@@ -3,9 +3,12 @@
 use alphorn_tests::{Server, User};
 use serde_json::{Value, json};
 
+use crate::delete_messages::{edit, users_in_a_room};
+use crate::purge_history::check_store;
+
 const SEARCH: &str = "/_matrix/client/v3/search";
 
-async fn search(user: &User, criteria: Value) -> Value {
+pub(crate) async fn search(user: &User, criteria: Value) -> Value {
     let body = json!({ "search_categories": { "room_events": criteria } });
     user.post(SEARCH, body).await.expect_ok()["search_categories"]["room_events"].clone()
 }
@@ -164,4 +167,77 @@ async fn messages_are_found_and_deleted_before_and_after_they_are_indexed() {
     server.stop().await;
     let check = server.run(&["store", "check"]);
     assert!(check.status.success(), "{check:?}");
+}
+
+/// Returns the ids of the events that a term finds.
+pub(crate) async fn hits(user: &User, term: &str) -> Vec<String> {
+    let found = search(user, json!({ "search_term": term })).await;
+    let results = found["results"].as_array().unwrap();
+    assert_eq!(found["count"], results.len());
+    results.iter().map(|hit| hit["result"]["event_id"].as_str().unwrap().to_owned()).collect()
+}
+
+#[tokio::test]
+async fn a_message_is_found_once_by_the_words_of_its_latest_edit() {
+    let mut server = Server::start().await;
+    let (alice, bob, room) = users_in_a_room(&server).await;
+    let send = async |user: &User, content| user.send(&room, "m.room.message", content).await;
+    let message = alice.send_text(&room, "Lunch has peanuts").await;
+    let finds_only = async |word: &str| {
+        for term in ["peanuts", "cashews", "almonds", "forged", "fallback"] {
+            let expected = Vec::from_iter((term == word).then(|| message.clone()));
+            assert_eq!(hits(&bob, term).await, expected, "{term}");
+        }
+        assert_eq!(hits(&bob, "lunch").await.len(), usize::from(!word.is_empty()));
+    };
+
+    let first = send(&alice, edit(&message, "Lunch has cashews")).await;
+    let mut content = edit(&message, "Lunch has almonds");
+    content["body"] = json!("* fallback");
+    let second = send(&alice, content).await;
+    send(&bob, edit(&message, "Lunch is forged")).await;
+    send(&alice, edit(&second, "Lunch is forged")).await;
+    finds_only("almonds").await;
+
+    let found = search(&bob, json!({ "search_term": "almonds" })).await;
+    assert_eq!(found["results"][0]["result"]["unsigned"]["m.relations"]["m.replace"]["event_id"], second);
+    assert_eq!(found["highlights"], json!(["almonds"]));
+
+    for (deleted, remaining) in [(&second, "cashews"), (&first, "peanuts")] {
+        alice.redact(&room, deleted).await;
+        finds_only(remaining).await;
+    }
+    send(&alice, edit(&message, "Lunch has almonds")).await;
+    alice.redact(&room, &message).await;
+    finds_only("").await;
+    check_store(&mut server).await;
+}
+
+#[tokio::test]
+async fn a_former_member_finds_the_last_form_that_they_may_read() {
+    let server = Server::start().await;
+    let (alice, bob, room) = users_in_a_room(&server).await;
+    let message = alice.send_text(&room, "peanuts").await;
+    bob.leave(&room).await;
+    alice.send(&room, "m.room.message", edit(&message, "almonds")).await;
+
+    assert_eq!((hits(&bob, "peanuts").await, hits(&bob, "almonds").await), (vec![message], vec![]));
+}
+
+#[tokio::test]
+async fn pages_have_each_edited_message_once() {
+    let server = Server::start().await;
+    let (alice, bob, room) = users_in_a_room(&server).await;
+    let (old, new) = (alice.send_text(&room, "needle").await, alice.send_text(&room, "needle").await);
+    alice.send(&room, "m.room.message", edit(&old, "needle again")).await;
+
+    let criteria = json!({ "search_term": "needle", "order_by": "recent", "filter": { "limit": 1 } });
+    let (mut path, mut ids) = (SEARCH.to_owned(), Vec::new());
+    for _ in 0..3 {
+        let body = json!({ "search_categories": { "room_events": criteria } });
+        let page = bob.post(&path, body).await.expect_ok()["search_categories"]["room_events"].take();
+        ids.extend(page["results"].as_array().unwrap().iter().map(|hit| hit["result"]["event_id"].clone()));
+        path = format!("{SEARCH}?next_batch={}", page["next_batch"].as_str().unwrap_or_default());
+    }
+    assert_eq!(ids, [old, new]);
 }

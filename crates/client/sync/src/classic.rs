@@ -1,6 +1,7 @@
 //! Classic sync: `GET /_matrix/client/v3/sync`.
 //! Specification: Client-Server API, "Syncing"; `state_after`: v1.16, MSC4222.
 
+mod changes;
 mod context;
 mod filters;
 mod joined;

@@ -152,7 +152,8 @@ fn preview(result: &Value) -> String {
     };
     format!(
         "Erasure of {}\n\nWhat is removed:\n{}\nWhat remains:\n{}{}\
-         - What other people wrote, and the copies that other devices, sites and bridges have.\n\n\
+         - What other people wrote, and the copies that bridges and other sites have.\n\
+         - What other apps keep. They are told as for a deletion; Alphorn's own client removes the texts.\n\n\
          What is deferred:\n{}\n{backups}\nSingle copies have it until you delete them, and a cluster's log servers \
          until the log is trimmed, by default after 7 days.\n\n",
         text(person, "user_id"),

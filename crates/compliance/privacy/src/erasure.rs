@@ -54,7 +54,7 @@ pub struct ErasureStatus {
 impl From<Erasure> for ErasureStatus {
     fn from(erasure: Erasure) -> Self {
         let state = match erasure {
-            Erasure { due: Some(_), .. } => ErasureState::Running,
+            Erasure { due: Some(_), .. } | Erasure { is_unannounced: true, .. } => ErasureState::Running,
             Erasure { deferred: 0, .. } => ErasureState::Complete,
             _ => ErasureState::Deferred,
         };

@@ -11,6 +11,8 @@ use alphorn_model::{
 use alphorn_store::{AuditFilter, Erasure, KeepRules, PersonEntry, Reader};
 use alphorn_worker::{NextRound, Outcome, Worker, clock::Instant};
 
+use crate::announcer::Announcer;
+
 /// The shortest pause between two rounds.
 const ROUND_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -35,7 +37,8 @@ const UPLOAD_LEAD_MS: TimestampMs = 24 * 3_600_000;
 /// Erases until the future is dropped. Only one node of a cluster may run this.
 pub async fn run_erasures(engine: Engine, delete_blob: DeleteBlob) {
     let eraser = Eraser { engine: &engine, delete_blob: &delete_blob };
-    let erasures = Erasures { eraser, examine_at: Instant::now(), known_release: None };
+    let announcer = Announcer::default();
+    let erasures = Erasures { eraser, announcer, examine_at: Instant::now(), known_release: None };
 
     let worker = Worker::new("erasures").on(|| engine.next_record()).gather(ROUND_INTERVAL);
     worker.run_with(erasures, |erasures| Box::pin(erasures.round())).await;
@@ -44,16 +47,27 @@ pub async fn run_erasures(engine: Engine, delete_blob: DeleteBlob) {
 /// The worker that erases.
 struct Erasures<'a> {
     eraser: Eraser<'a>,
+    announcer: Announcer,
     /// When deferred erasures are examined again.
     examine_at: Instant,
     known_release: Option<u64>,
 }
 
 impl Erasures<'_> {
+    /// Erasing comes first, so that the announcer finds a message together with its edits.
     async fn round(&mut self) -> Outcome {
+        let is_erasing = self.erase().await;
+        let is_announcing = self.announcer.round(self.eraser.engine).await;
+
+        let is_busy = is_erasing? | is_announcing?;
+        Ok(if is_busy { NextRound::After(ROUND_INTERVAL) } else { NextRound::OnTrigger })
+    }
+
+    /// Continues the open erasures. Returns false if there are none.
+    async fn erase(&mut self) -> Result<bool, Refusal> {
         let engine = self.eraser.engine;
         if engine.read(|reader| Ok(reader.open_erasures("", 1)?.is_empty())).await? {
-            return Ok(NextRound::OnTrigger);
+            return Ok(false);
         }
 
         let started = std::time::Instant::now();
@@ -65,8 +79,7 @@ impl Erasures<'_> {
         if with_deferred {
             self.examine_at = Instant::now() + (started.elapsed() * PAUSE_FACTOR).min(PAUSE_MAX);
         }
-        result?;
-        Ok(NextRound::After(ROUND_INTERVAL))
+        result.map(|()| true)
     }
 }
 

@@ -1,6 +1,7 @@
 //! Layer 4: person files, erasure, and the register of processing activities. All three are derived from the
 //! [data map](alphorn_model::data_map). `docs/reference/privacy.md` describes what people see, and decision 0085 the design.
 
+mod announcer;
 mod api;
 pub mod cli;
 pub mod control;

@@ -4,6 +4,7 @@ mod assemble;
 mod authorise;
 mod content;
 mod creation;
+mod erasure;
 mod membership;
 mod redaction;
 
@@ -12,6 +13,7 @@ use alphorn_model::{Entropy, ErrorCode, Fact, OwnedEventId, OwnedUserId, RawJson
 use ruma_events::TimelineEventType;
 
 pub use self::creation::{NewRoom, Preset, choose_room_id, decide_creation};
+pub use self::erasure::{ErasedEvent, FormerMembership, announce_erasure};
 pub use self::membership::{
     MemberDetails, MembershipChange, complete_template, decide_membership, decide_template,
     needs_authorising_user,

@@ -14,6 +14,7 @@ use ruma_common::room_version_rules::{EventIdFormatVersion, RoomVersionRules};
 
 pub use self::power::{PowerLevels, UserPower};
 
+pub(crate) use self::extremities::DEPTH_MAX;
 use self::extremities::Extremities;
 use crate::Pdu;
 

@@ -5,6 +5,7 @@ mod arrival;
 mod early;
 mod entry;
 mod entry_parts;
+mod erasures;
 mod handle;
 mod history;
 mod holes;

@@ -12,7 +12,7 @@ use alphorn_domain::{
     read::{PushContext, PushEvent, PushOutcome},
 };
 use alphorn_model::{OwnedUserId, Position, Relation, RoomId};
-use alphorn_store::{Membership, Reader, RoomRow, StoreError, StoredEvent};
+use alphorn_store::{Membership, Reader, RoomRow, StoreError, StoredEvent, TimelineEntry, TimelinePage};
 use lru::LruCache;
 use parking_lot::Mutex;
 use ruma_common::push::Action;
@@ -340,7 +340,7 @@ impl UnreadCounts {
         let mut fresh = RoomUnread::default();
         let sent_before = cache.sent.clone();
         // The newest events come first, because the user has read everything before their own messages.
-        for entry in events.entries() {
+        for entry in entries_to_count(reader, room.nid, cache.up_to, events)? {
             reader.check_time()?;
             let position = entry.position();
             let is_redacted = entry.is_redacted();
@@ -371,7 +371,7 @@ impl UnreadCounts {
         Ok(true)
     }
 
-    /// Subtracts the events of a redaction that were counted before. Returns false if there are too many.
+    /// Subtracts the events of a redaction that were counted before. Returns false if the room must be counted again.
     fn subtract_redacted(
         &self,
         reader: &Reader<'_>,
@@ -387,6 +387,10 @@ impl UnreadCounts {
                 continue;
             };
             let prepared = self.prepare(reader, &event)?;
+            // An erasure precedes its redaction, so it is unknown whether the event was counted.
+            if event.position > cache.read_to.lowest() && reader.erasure(&prepared.sender)?.is_some() {
+                return Ok(false);
+            }
             let thread = prepared.thread.as_deref();
             let read = [&cache.read_to, sent].iter().any(|to| to.has_read(event.position, thread));
             if !read && !preferences.never_notifies(&prepared) {
@@ -478,4 +482,19 @@ fn unread_by(outcome: &PushOutcome) -> Unread {
 fn marks_unread(action: &Action) -> bool {
     !matches!(action, Action::SetTweak(_))
         && serde_json::to_value(action).is_ok_and(|name| name == MARK_UNREAD)
+}
+
+/// Returns the latest events, and older ones if redactions have filled that page. An erasure can append very many of them.
+fn entries_to_count(
+    reader: &Reader<'_>,
+    room: i64,
+    after: Position,
+    latest: TimelinePage<'_>,
+) -> Result<impl Iterator<Item = TimelineEntry> + use<>, ReadError> {
+    let mut older = Vec::new();
+    if let Some(oldest) = latest.last_position().filter(|_| latest.len() == SCANNED_MAX) {
+        let page = reader.timeline_without_redactions(room, after, Position::END, SCANNED_MAX)?;
+        older.extend(page.entries().filter(|entry| entry.position() < oldest));
+    }
+    Ok(latest.entries().chain(older))
 }

@@ -10,14 +10,14 @@ mod visibility;
 mod visible_event;
 
 use std::{
-    cell::{OnceCell, RefCell},
-    collections::{HashMap, HashSet},
+    cell::{Cell, OnceCell, RefCell},
+    collections::{BTreeMap, HashMap, HashSet},
     rc::Rc,
     sync::Arc,
 };
 
 use alphorn_domain::read;
-use alphorn_model::{OwnedRoomId, RawJson, RoomId, RoomVersionId, Seq, TimestampMs};
+use alphorn_model::{OwnedRoomId, RawJson, Relation, RoomId, RoomVersionId, Seq, TimestampMs};
 use alphorn_store::{Reader, StoreError, StoredEvent};
 use ruma_common::room_version_rules::RoomVersionRules;
 use serde::Deserialize;
@@ -62,6 +62,19 @@ impl<'a> EventHead<'a> {
     pub fn parse(event: &'a StoredEvent) -> Result<Self, ReadError> {
         serde_json::from_str(event.pdu.get()).map_err(|error| invalid_event(event, &error))
     }
+
+    /// Returns true for a redaction.
+    #[must_use]
+    pub fn is_redaction(&self) -> bool {
+        self.event_type == "m.room.redaction"
+    }
+
+    /// Returns the id of the event that this one claims to edit.
+    #[must_use]
+    pub fn edited_event(&self) -> Option<String> {
+        let relation = Relation::parse(self.content.get()).filter(|_| self.state_key.is_none())?;
+        (relation.rel_type == "m.replace").then_some(relation.parent)
+    }
 }
 
 /// The error for a stored event that is invalid.
@@ -87,6 +100,7 @@ pub struct View<'a> {
     preferences: OnceCell<Seq>,
     erased: erasure::Erased,
     shared_events: Option<&'a SharedEvents>,
+    keeps_redacts: Cell<bool>,
 }
 
 /// The fields of `unsigned`.
@@ -118,7 +132,14 @@ impl<'a> View<'a> {
             preferences: OnceCell::new(),
             erased: erasure::Erased::default(),
             shared_events: None,
+            keeps_redacts: Cell::new(false),
         }
+    }
+
+    /// Lets redactions name their target even if they are redacted themselves, as they do since room version 11. A device
+    /// that stores messages may not have received them before.
+    pub fn keep_targets_of_redactions(&self) {
+        self.keeps_redacts.set(true);
     }
 
     pub(crate) fn sharing(self, shared_events: &'a SharedEvents) -> Self {
@@ -229,8 +250,11 @@ impl<'a> View<'a> {
         let room_info = self.room_info(event.room)?;
         match &room_info.rules {
             Some(rules) if self.is_pruned(event)? => {
-                let pruned = read::prune(&event.pdu, rules).map_err(|error| invalid_event(event, &error))?;
-                Ok(Some(pruned))
+                let mut pruned = read::prune(&event.pdu, rules);
+                if self.keeps_redacts.get() && EventHead::parse(event)?.is_redaction() {
+                    pruned = pruned.and_then(|pruned| with_redacts_of(&event.pdu, &pruned));
+                }
+                pruned.map(Some).map_err(|error| invalid_event(event, &error))
             }
             _ => Ok(None),
         }
@@ -282,7 +306,8 @@ impl<'a> View<'a> {
         Ok(*self.preferences.get_or_init(|| rules.max(ignored)))
     }
 
-    /// Returns true if an event is a message of an ignored user. State events are always shown.
+    /// Returns true if an event is a message of an ignored user. State events are always shown, and so are redactions:
+    /// otherwise the viewer's devices would keep what is deleted.
     ///
     /// # Errors
     /// If the store fails.
@@ -292,7 +317,7 @@ impl<'a> View<'a> {
             return Ok(false);
         }
         let head = EventHead::parse(event)?;
-        Ok(head.state_key.is_none() && ignored.contains(&*head.sender))
+        Ok(head.state_key.is_none() && !head.is_redaction() && ignored.contains(&*head.sender))
     }
 
     fn unsigned(
@@ -374,6 +399,14 @@ pub(crate) fn for_push_rules(reader: &Reader<'_>, event: &StoredEvent) -> Result
     let room = RoomId::parse(&row.room_id).map_err(|error| StoreError::Inconsistent(error.to_string()))?;
     read::client_event(&event.pdu, &event.event_id, Some(&room), None)
         .map_err(|error| invalid_event(event, &error))
+}
+
+/// Returns a pruned event with the field `redacts` of the original.
+fn with_redacts_of(original: &RawValue, pruned: &RawValue) -> serde_json::Result<RawJson> {
+    let mut original: BTreeMap<String, &RawValue> = serde_json::from_str(original.get())?;
+    let mut fields: BTreeMap<String, &RawValue> = serde_json::from_str(pruned.get())?;
+    fields.extend(original.remove_entry("redacts"));
+    RawJson::of(&fields)
 }
 
 /// Appends `,"key":"text"`.

@@ -88,6 +88,9 @@ pub struct RoomEventFilter {
     pub include_redundant_members: bool,
     /// Whether unread counts are returned by thread.
     pub unread_thread_notifications: bool,
+    /// Whether a limited timeline of a sync comes with the redactions and edits that it skips.
+    #[serde(rename = "io.alphorn.changes", skip_serializing_if = "std::ops::Not::not")]
+    pub changes: bool,
     /// Only events that one of these users relates to.
     pub related_by_senders: Option<NameList>,
     /// Only events that have a relation of one of these types.

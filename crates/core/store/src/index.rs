@@ -10,6 +10,7 @@ pub mod audit;
 mod awaited;
 pub mod backups;
 mod bindings;
+pub mod changes;
 pub mod classes;
 pub mod compliance;
 pub mod delayed_events;

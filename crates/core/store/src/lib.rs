@@ -49,6 +49,7 @@ pub use index::{
     archive::ArchiveSetup,
     audit::{AuditCheck, AuditEntry, AuditFilter},
     backups::{Backup, BackupAside, BackupSession},
+    changes::Changes,
     classes::{CLASSES_MAX, Disposal, StoredClass},
     delayed_events::{DelayedEventStatus, ScheduledEvent},
     device_lists::DeviceLists,

@@ -1,4 +1,5 @@
-//! Finds matching events in the user's rooms, if they are visible to the user.
+//! Finds matching events in the user's rooms, if they are visible to the user. The index has each form of a message, and only
+//! the present one is a match: the latest valid edit, or the original if there is none.
 
 use std::collections::HashMap;
 
@@ -18,6 +19,21 @@ const EXAMINED_MAX: usize = 1_000;
 
 /// The number of matches to read from the index at once.
 const PAGE_SIZE: usize = 100;
+
+/// An entry of the index that the user may find.
+struct Match {
+    /// The event of the result. For an edit, that is the original.
+    event: VisibleEvent,
+    /// The edit that has the matching words.
+    edit: Option<VisibleEvent>,
+}
+
+impl Match {
+    /// The event that has the matching words.
+    fn form(&self) -> &VisibleEvent {
+        self.edit.as_ref().unwrap_or(&self.event)
+    }
+}
 
 /// A matching event.
 pub(super) struct Hit {
@@ -78,7 +94,7 @@ fn scan_matches(
     query: &SearchQuery,
     found: &SearchHits,
     mut before: Position,
-    mut take: impl FnMut(VisibleEvent) -> bool,
+    mut take: impl FnMut(Match) -> bool,
 ) -> Result<(Position, bool), ReadError> {
     let rooms: Vec<i64> = found.rooms.keys().copied().collect();
     let mut examined = 0;
@@ -87,14 +103,10 @@ fn scan_matches(
         let last = page.len() < PAGE_SIZE;
         for position in page {
             examined += 1;
-            let event =
-                view.reader.event_at(position)?.map(|event| view.visible_event(event)).transpose()?.flatten();
-            let visible = match event {
-                Some(event) if is_visible_hit(view, query, found, &event)? => Some(event),
-                _ => None,
-            };
-            if let Some(event) = visible
-                && !take(event)
+            if let Some(entry) = present_form_at(view, position)?
+                && is_visible_hit(view, query, found, &entry.event)?
+                && !view.is_erased(entry.form())?
+                && !take(entry)
             {
                 return Ok((before, true));
             }
@@ -107,6 +119,19 @@ fn scan_matches(
             return Ok((before, true));
         }
     }
+}
+
+/// Returns the match for an entry of the index, if that is what the user sees of its message.
+fn present_form_at(view: &View<'_>, position: Position) -> Result<Option<Match>, ReadError> {
+    let Some(mut event) = view.reader.event_at(position)? else { return Ok(None) };
+    if let Some(edited) = EventHead::parse(&event)?.edited_event() {
+        let Some(original) = view.reader.event(&edited)? else { return Ok(None) };
+        event = original;
+    }
+
+    let Some(event) = view.visible_event(event)? else { return Ok(None) };
+    let entry = Match { edit: view.replacement(&event)?, event };
+    Ok((entry.form().position == position).then_some(entry))
 }
 
 fn is_visible_hit(
@@ -137,7 +162,7 @@ fn collect_newest(view: &View<'_>, query: &SearchQuery, found: &mut SearchHits) 
     })?;
     found.count = total.unwrap_or(count);
     // A full page has a next one, even if that is empty: clients that were written for Synapse expect it.
-    let edge = events.last().filter(|_| events.len() == query.limit).map(|last| last.position);
+    let edge = events.last().filter(|_| events.len() == query.limit).map(|last| last.form().position);
     found.next = edge.or(more.then_some(end)).map(|edge| Start::Before(edge, found.count));
     rank(events, found)?;
     Ok(())
@@ -166,16 +191,17 @@ fn collect_best(view: &View<'_>, query: &SearchQuery, found: &mut SearchHits) ->
 
 /// Ranks each event by the proportion of matching words. Weighting words by their rarity would require counting them in
 /// other users' rooms.
-fn rank(events: Vec<VisibleEvent>, found: &mut SearchHits) -> Result<(), ReadError> {
-    for event in events {
+fn rank(matches: Vec<Match>, found: &mut SearchHits) -> Result<(), ReadError> {
+    for entry in matches {
         let content: serde_json::Value =
-            serde_json::from_str(EventHead::parse(&event)?.content.get()).unwrap_or_default();
+            serde_json::from_str(EventHead::parse(entry.form())?.content.get()).unwrap_or_default();
+        let content = if entry.edit.is_some() { &content["m.new_content"] } else { &content };
         let text =
             ["body", "name", "topic"].iter().find_map(|key| content.get(key)?.as_str()).unwrap_or_default();
         let (matching, all) = found.term.matches(text);
         let (share, all) = (u32::try_from(matching.len()), u32::try_from(all.max(1)));
         let rank = f64::from(share.unwrap_or(u32::MAX)) / f64::from(all.unwrap_or(u32::MAX)).sqrt();
-        found.hits.push(Hit { event, rank, words: matching });
+        found.hits.push(Hit { event: entry.event, rank, words: matching });
     }
     Ok(())
 }

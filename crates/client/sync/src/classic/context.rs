@@ -25,6 +25,8 @@ pub(super) struct ClassicContext<'a> {
     pub(super) saw_lost_records: bool,
     /// The size of the events in all timelines so far, in bytes.
     pub(super) timeline_bytes: Cell<usize>,
+    /// The size of the events in `io.alphorn.changes` so far, in bytes.
+    pub(super) changes_bytes: Cell<usize>,
     /// The lazily loaded member events in the response so far.
     pub(super) sent_members: RefCell<Vec<Position>>,
 }
@@ -44,6 +46,10 @@ impl<'a> ClassicContext<'a> {
         request: &'a SyncRequest,
     ) -> ReadResult<Self> {
         let sync = SyncContext::new(attempt, reader, &request.user, &request.device)?;
+        if request.filter.room.timeline.changes {
+            sync.view.keep_targets_of_redactions();
+        }
+
         let engine = sync.engine;
         let since = request
             .since
@@ -55,6 +61,7 @@ impl<'a> ClassicContext<'a> {
             since,
             saw_lost_records,
             timeline_bytes: Cell::default(),
+            changes_bytes: Cell::default(),
             sent_members: RefCell::default(),
         })
     }

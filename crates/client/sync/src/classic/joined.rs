@@ -102,6 +102,7 @@ impl ClassicContext<'_> {
         let rejoined = is_new && self.since.is_some();
         // Everything before the timeline is new to the client, which must request it separately.
         timeline.limited |= rejoined;
+        self.put_changes(body, room, &mut timeline)?;
         let members_since = if rejoined {
             // Memberships may have changed while the user was not in the room.
             self.view.visibility(room.nid)?.away_since().map(|away| away.min(self.after()))

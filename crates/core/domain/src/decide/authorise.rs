@@ -125,7 +125,7 @@ pub(super) fn check_all_rules(state: &RoomState, draft: &Draft) -> Result<(), St
 }
 
 /// In versions 1 and 2, the rules for redactions use the server name of the event id, which will be that of the sender.
-fn provisional_id(draft: &Draft) -> Result<OwnedEventId, String> {
+pub(super) fn provisional_id(draft: &Draft) -> Result<OwnedEventId, String> {
     EventId::parse(format!("$draft:{}", draft.sender.server_name())).map_err(|error| error.to_string())
 }
 

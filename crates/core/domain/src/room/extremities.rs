@@ -9,7 +9,7 @@ use crate::Pdu;
 const PREV_EVENTS_MAX: usize = 20;
 
 /// The maximum depth: the largest integer in canonical JSON.
-const DEPTH_MAX: u64 = (1 << 53) - 1;
+pub(crate) const DEPTH_MAX: u64 = (1 << 53) - 1;
 
 #[derive(Debug, Clone)]
 struct Extremity {

@@ -19,6 +19,7 @@ use alphorn_model::{
 
 use super::{
     arrival::{Arrival, ReportedState, Verdict, event_fact, new_event, received},
+    erasures::withdraws_own_event,
     room_graph::{RoomGraph, State, inconsistent},
     state::{change_of, to_list},
 };
@@ -119,7 +120,12 @@ impl<'a> Placer<'a> {
         };
         let placement = match verdict {
             Verdict::Accepted => Placement::Timeline,
-            Verdict::SoftFailed(_) if details.is_received => Placement::SoftFailed,
+            Verdict::SoftFailed(_) if details.is_received => {
+                match withdraws_own_event(self.graph, &event.pdu)? {
+                    true => Placement::Missed,
+                    false => Placement::SoftFailed,
+                }
+            }
             Verdict::Rejected(_) if details.is_received => Placement::Rejected,
             _ => return Ok(verdict),
         };

@@ -102,8 +102,9 @@ impl Routing {
                 if matches!(fact, RoomFact::HistoryPurgeBegan { .. } | RoomFact::ShutdownBegan { .. }) {
                     others.push((Topic::RoomJobs, NOW));
                 }
-                // The removal of old contents is not a change for clients.
-                return (!fact.is_removal()).then_some(NOW);
+                // The removal of old contents is not a change for clients, until a purge of history is complete.
+                let ends_purge = matches!(fact, RoomFact::HistoryPurged { is_last: true, .. });
+                return (!fact.is_removal() || ends_purge).then_some(NOW);
             }
             Fact::Account(AccountFact::ReceiptMoved { room, kind, event, .. }) => {
                 // A private receipt must not show in the time at which the author's poll returns.

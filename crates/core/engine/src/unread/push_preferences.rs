@@ -66,10 +66,10 @@ impl PushPreferences {
         event.sender == self.user.as_str()
     }
 
-    /// Returns true if an event cannot notify the user under any rule, because it is from the user or from somebody
-    /// they ignore.
+    /// Returns true if an event cannot notify the user under any rule, because it is a redaction, or from the user or from
+    /// somebody they ignore.
     pub(super) fn never_notifies(&self, event: &PushCandidate) -> bool {
-        self.is_own(event) || self.ignored.contains(&event.sender)
+        event.redacts || self.is_own(event) || self.ignored.contains(&event.sender)
     }
 
     /// Returns true if the user has switched off all notifications, or those of a room. Clients name that rule after the room.

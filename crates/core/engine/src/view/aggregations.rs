@@ -1,7 +1,9 @@
 //! Bundled aggregations, computed from the events that the viewer may see. Specification: Client-Server API,
 //! "Aggregations of child events", "Event replacements", "Threading", "Reference relations".
 
-use alphorn_model::{Position, Relation as Reference};
+use std::collections::BTreeMap;
+
+use alphorn_model::Position;
 use alphorn_store::{Relation, RelationQuery};
 use serde::Deserialize;
 use serde_json::Value;
@@ -97,17 +99,21 @@ impl View<'_> {
         Ok(found.map(|found| self.visible_event(found)).transpose()?.flatten())
     }
 
-    /// Returns the latest valid replacement of an event: by the same sender, of the same type, with new content, and not
-    /// redacted. A replacement cannot be replaced itself.
-    fn replacement(&self, event: &VisibleEvent) -> Result<Option<VisibleEvent>, ReadError> {
-        let original = EventHead::parse(event)?;
-        let edits = self.related(event, "m.replace", Some(&original.sender), REFERENCES_MAX)?;
-        let mut edits = edits.iter().filter(|edit| edit.kind == original.event_type).peekable();
-        let is_edit = |own: Reference| own.rel_type == "m.replace";
-        if edits.peek().is_none() || Reference::parse(original.content.get()).is_some_and(is_edit) {
+    /// Returns the latest valid replacement of a message that the viewer may see: by the same sender, of the same type, with
+    /// new content, and not redacted. State events, redacted events and replacements cannot be replaced.
+    ///
+    /// # Errors
+    /// If the store fails.
+    pub fn replacement(&self, event: &VisibleEvent) -> Result<Option<VisibleEvent>, ReadError> {
+        if event.redacted_by.is_some() || !self.reader.has_relations(event.room, event.event_id.as_str())? {
             return Ok(None);
         }
-        for edit in edits.take(EDITS_MAX) {
+        let original = EventHead::parse(event)?;
+        if original.state_key.is_some() || original.edited_event().is_some() {
+            return Ok(None);
+        }
+
+        for edit in self.edits(event, &original)?.iter().take(EDITS_MAX) {
             if let Some(edit) = self.related_event(event, edit)?
                 && has_new_content(&EventHead::parse(&edit)?)
             {
@@ -115,6 +121,30 @@ impl View<'_> {
             }
         }
         Ok(None)
+    }
+
+    /// Returns the last edits of a message by its sender, the latest first. Those of other servers arrive in any order, so
+    /// their timestamps decide, and then the order of arrival.
+    fn edits(&self, event: &VisibleEvent, original: &EventHead<'_>) -> Result<Vec<Relation>, ReadError> {
+        let mut edits = self.related(event, "m.replace", Some(&original.sender), REFERENCES_MAX)?;
+
+        // Those that were backfilled, or arrived before the message.
+        let earlier = RelationQuery {
+            room: event.room,
+            parent: event.event_id.as_str(),
+            rel_type: "m.replace",
+            from: Position::EARLIEST,
+            up_to: event.position.max(Position::START),
+            sender: Some(&original.sender),
+            ignored: &self.ignored_json()?,
+        };
+        edits.extend(self.reader.relations_of_type(&earlier, REFERENCES_MAX)?);
+
+        let mut by_time = BTreeMap::new();
+        for edit in edits.into_iter().filter(|edit| edit.kind == original.event_type) {
+            by_time.insert((self.reader.sent_at(event.room, edit.position)?, edit.position), edit);
+        }
+        Ok(by_time.into_values().rev().collect())
     }
 
     /// Returns the position of the latest reply in a thread that the viewer may see.
@@ -148,7 +178,7 @@ impl View<'_> {
     }
 
     fn write_with_edit(&self, out: &mut String, event: &VisibleEvent) -> Result<(), ReadError> {
-        let Some(edit) = self.replacement(event)?.filter(|_| event.redacted_by.is_none()) else {
+        let Some(edit) = self.replacement(event)? else {
             return self.write(out, event, true, UnsignedFields::Plain);
         };
         let mut text = String::new();

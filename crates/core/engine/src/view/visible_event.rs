@@ -127,7 +127,17 @@ impl View<'_> {
     pub fn visible_event(&self, event: StoredEvent) -> Result<Option<VisibleEvent>, ReadError> {
         let is_visible = (self.is_visible(event.room, event.position)? && self.is_visible_on_fork(&event)?)
             || self.is_sticky_for_member(&event)?;
-        Ok(is_visible.then(|| VisibleEvent::new(event)))
+        Ok((is_visible && !self.edits_gone_message(&event)?).then(|| VisibleEvent::new(event)))
+    }
+
+    /// An edit repeats its message, so it disappears when that expires. The store keeps it for its own lifetime, as evidence.
+    fn edits_gone_message(&self, event: &StoredEvent) -> Result<bool, ReadError> {
+        // Stored events are canonical JSON. Most need no parsing.
+        if !event.pdu.get().contains("\"m.replace\"") {
+            return Ok(false);
+        }
+        let Some(edited) = EventHead::parse(event)?.edited_event() else { return Ok(false) };
+        Ok(self.reader.is_message_gone(event.room, &edited)?)
     }
 
     /// A message from another server can arrive after a join that happened without its sender's knowledge. It is visible

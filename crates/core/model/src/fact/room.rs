@@ -22,8 +22,8 @@ pub enum Placement {
     /// The event is from before this server first joined, and is placed before all other events of the timeline. Or it
     /// is placed in a hole. It changes no current state.
     Backfilled,
-    /// The event was sent while this server was not in the room. It is appended to the timeline, and changes no current
-    /// state.
+    /// The event was sent while this server was not in the room, or is a redaction in the name of somebody who has left it.
+    /// It is appended to the timeline, changes no current state, and is no forward extremity.
     Missed,
     /// The membership of a local user in a room that this server is not in. It becomes part of the current state, but
     /// authorises nothing, because the rules could not be checked.
@@ -103,6 +103,12 @@ impl EventFact {
     #[must_use]
     pub fn is_received(&self) -> bool {
         self.graph.as_ref().is_some_and(|graph| graph.is_received)
+    }
+
+    /// Returns true for the redaction with which this server tells devices of an erased event (`docs/decisions/0175`).
+    #[must_use]
+    pub fn announces_erasure(&self) -> bool {
+        self.placement == Placement::Missed && self.graph.is_none()
     }
 
     /// Returns true if this server sends the event to the other servers in its room.

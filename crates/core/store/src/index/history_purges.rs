@@ -160,7 +160,7 @@ pub(super) fn begin(
 ) -> Result<()> {
     let until_ms = until_ms.map(|time| i64::try_from(time).unwrap_or(i64::MAX));
     let row = (id, nid, up_to.0, until_ms, is_permanent, Position::EARLIEST.0);
-    write.run("INSERT OR IGNORE INTO history_purges VALUES (?1, ?2, ?3, ?4, ?5, ?6, 0)", row).map(drop)
+    write.run("INSERT OR IGNORE INTO history_purges VALUES (?1, ?2, ?3, ?4, ?5, ?6, 0, NULL)", row).map(drop)
 }
 
 /// Removes the contents of messages. The room may have become protected since the step was decided.
@@ -175,9 +175,8 @@ pub(super) fn step(
     let purge = reader.history_purge(id)?.filter(|purge| purge.status == PurgeStatus::Active);
     let Some(purge) = purge else { return Ok(()) };
     let Some(room) = reader.room_by_nid(purge.room)? else { return Ok(()) };
-    let update = "UPDATE history_purges SET done = ?2, status = ?3 WHERE id = ?1";
     if reader.is_history_protected(&room, write.time)? {
-        return write.run(update, (id, purge.done.0, PurgeStatus::Failed as i64)).map(drop);
+        return set_progress(write, &purge, purge.done, PurgeStatus::Failed);
     }
     for position in positions {
         let Some(event_id) = reader.event_id_at(*position)? else { continue };
@@ -196,7 +195,19 @@ pub(super) fn step(
         write.run("UPDATE rooms SET purged = ?2 WHERE nid = ?1", (room.nid, up_to.0))?;
     }
     let status = if is_last { PurgeStatus::Complete } else { PurgeStatus::Active };
-    write.run(update, (id, up_to.0, status as i64)).map(drop)
+    set_progress(write, &purge, up_to, status)
+}
+
+/// Stores how far a purge has come. The end of a permanent one is news for devices that store messages.
+fn set_progress(write: &Write<'_>, purge: &HistoryPurge, done: Position, status: PurgeStatus) -> Result<()> {
+    let ended = (purge.is_permanent && status != PurgeStatus::Active).then_some(write.pos.0);
+    if ended.is_some() {
+        write
+            .run("UPDATE rooms SET head = ?2 WHERE nid = ?1", (purge.room, Position::end_of(write.seq).0))?;
+    }
+
+    let sql = "UPDATE history_purges SET done = ?2, status = ?3, ended = ?4 WHERE id = ?1";
+    write.run(sql, (&purge.id, done.0, status as i64, ended)).map(drop)
 }
 
 /// Gives a purged message its content back, at its old position.

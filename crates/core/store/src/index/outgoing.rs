@@ -131,6 +131,7 @@ impl Reader<'_> {
     }
 
     /// Returns the newest event for a server after a position in each of at most `limit` rooms, urgent ones first.
+    /// Redactions are left out: that of an edit must not overtake that of its message.
     pub fn newest_outgoing_events(
         &self,
         server: &str,
@@ -138,7 +139,8 @@ impl Reader<'_> {
         limit: usize,
     ) -> Result<Vec<Position>> {
         let sql = format!(
-            "SELECT max(o.pos) {EVENTS_OF_SERVER} GROUP BY o.room \
+            "SELECT max(o.pos) {EVENTS_OF_SERVER} \
+             AND NOT EXISTS (SELECT 1 FROM redactions r WHERE r.pos = o.pos) GROUP BY o.room \
              ORDER BY max(o.item = '\"urgent_event\"') DESC, 1 DESC LIMIT ?4"
         );
         self.all(&sql, (server, after.0, BACKLOG_ENTRIES_MAX, limit), |row| row.get(0).map(Position))
@@ -251,6 +253,9 @@ pub(super) fn add_event(
     fact: &EventFact,
     sequence: &mut EventSequence,
 ) -> Result<()> {
+    if fact.announces_erasure() {
+        return add_announcement(write, room, fact);
+    }
     if !fact.is_outgoing() {
         return Ok(());
     }
@@ -269,6 +274,18 @@ pub(super) fn add_event(
         add(write, Lane::Urgent, &OutgoingItem::UrgentEvent, columns)?;
         return add(write, Lane::Events, &OutgoingItem::UrgentEvent, columns);
     }
+    add(write, Lane::Events, &OutgoingItem::Event, columns)
+}
+
+/// Adds the announcement of an erasure, if it has a place in the room's graph. This server may have left the room.
+fn add_announcement(write: &Write<'_>, room: i64, fact: &EventFact) -> Result<()> {
+    let head = Head::parse(fact).map_err(|why| StoreError::Record { seq: write.seq, why })?;
+    let own = server_of(&head.sender);
+    if head.previous().is_empty() || write.reader().room_servers(room)?.iter().all(|server| server == own) {
+        return Ok(());
+    }
+
+    let columns = Columns { room: Some(room), origin: Some(own), ..Columns::default() };
     add(write, Lane::Events, &OutgoingItem::Event, columns)
 }
 

@@ -1,5 +1,6 @@
 //! Which facts are about which person, according to the [data map](alphorn_model::data_map), and the state of erasures.
 
+pub(crate) mod announcements;
 mod erase;
 pub(crate) mod pending;
 
@@ -46,6 +47,8 @@ pub struct Erasure {
     pub completed_at: Option<TimestampMs>,
     /// The position of the request or of the completion.
     pub changed: Position,
+    /// Whether devices have yet to learn of some erased events.
+    pub is_unannounced: bool,
 }
 
 /// Says which facts of one person must be kept because of legal holds, classes and the journal.
@@ -96,7 +99,8 @@ fn entry(row: &Row<'_>) -> rusqlite::Result<PersonEntry> {
 }
 
 const ERASURES: &str = "SELECT user, (SELECT created_at FROM accounts a WHERE a.user = erasures.user), requested_at, \
-                        due, deferred, completed_at, pos FROM erasures";
+                        due, deferred, completed_at, pos, \
+                        EXISTS (SELECT 1 FROM unannounced_erasures u WHERE u.user = erasures.user) FROM erasures";
 
 fn erasure(row: &Row<'_>) -> rusqlite::Result<Erasure> {
     Ok(Erasure {
@@ -107,6 +111,7 @@ fn erasure(row: &Row<'_>) -> rusqlite::Result<Erasure> {
         deferred: row.get(4)?,
         completed_at: row.get(5)?,
         changed: Position(row.get(6)?),
+        is_unannounced: row.get(7)?,
     })
 }
 
@@ -190,6 +195,8 @@ pub(crate) fn add_record(
     for (index, fact) in record.facts.iter().enumerate() {
         let pos = Position::new(seq, index).0;
         let (room, time) = match (fact, &record.aggregate) {
+            // It has the name of the erased person, but is the server's, and must last.
+            (Fact::Room(RoomFact::Event(event)), _) if event.announces_erasure() => continue,
             (Fact::Room(RoomFact::Event(event)), Aggregate::Room(room)) => {
                 (Some(room.as_str()), event.original_time.unwrap_or(record.time))
             }

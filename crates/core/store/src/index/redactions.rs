@@ -4,7 +4,9 @@
 use alphorn_model::{Position, fact::EventFact};
 
 use super::{
-    Write, media, relations, retention,
+    Write, media,
+    privacy::announcements,
+    relations, retention,
     room_servers::server_of,
     search, sticky_events,
     timeline::{Head, REDACTED, WITHHELD, mark},
@@ -14,6 +16,10 @@ use crate::Result;
 /// Applies an event of a timeline if it is a redaction.
 pub(super) fn apply(write: &Write<'_>, nid: i64, fact: &EventFact, head: &Head<'_>) -> Result<()> {
     let Some(target) = head.redacted_event() else { return Ok(()) };
+    if fact.announces_erasure() {
+        return announcements::apply(write, nid, &head.sender, &target);
+    }
+
     let found = write.reader().one(
         "SELECT pos FROM events WHERE event_id = ?1 AND room = ?2 AND placement IN (0, 1, 3)",
         (&target, nid),
@@ -84,8 +90,8 @@ fn may_redact(write: &Write<'_>, target: &str, server: Option<&str>) -> Result<b
 
 /// Redacts the event at `position`, unless it is redacted already.
 fn redact(write: &Write<'_>, nid: i64, target: &str, position: Position) -> Result<()> {
-    if write.run("INSERT INTO redactions VALUES (?1, ?2) ON CONFLICT DO NOTHING", (target, write.pos.0))? == 0
-    {
+    let sql = "INSERT INTO redactions VALUES (?1, ?2, ?3) ON CONFLICT DO NOTHING";
+    if write.run(sql, (target, write.pos.0, nid))? == 0 {
         return Ok(());
     }
     mark(write, nid, target, position, REDACTED)?;

@@ -250,7 +250,8 @@ pub(super) fn remove_edits(write: &Write<'_>, nid: i64, event_id: &str) -> Resul
 
 /// Deletes an edit of a redacted message. Its row remains in the timeline, where retention finds it.
 fn withdraw(write: &Write<'_>, nid: i64, event_id: &str, pos: Position, redaction: Position) -> Result<()> {
-    write.run("INSERT INTO redactions VALUES (?1, ?2) ON CONFLICT DO NOTHING", (event_id, redaction.0))?;
+    let sql = "INSERT INTO redactions VALUES (?1, ?2, ?3) ON CONFLICT DO NOTHING";
+    write.run(sql, (event_id, redaction.0, nid))?;
     mark(write, nid, event_id, pos, WITHDRAWN)?;
     media::delete_uses(write, event_id, pos)?;
     sticky_events::forget(write, nid, pos)?;

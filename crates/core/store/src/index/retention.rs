@@ -13,7 +13,9 @@ mod lifetimes;
 
 pub use self::lifetimes::Lifetimes;
 use super::{
-    Write, classes, holds, media, relations, search, sticky_events,
+    Write, classes, holds, media,
+    privacy::announcements,
+    relations, search, sticky_events,
     timeline::{WITHDRAWN, mark},
 };
 use crate::{Reader, Result, StoreError, body::BodyFormat, markers::Kind, query_cache::QueryKey};
@@ -247,9 +249,13 @@ pub(super) fn expire(write: &Write<'_>, nid: i64, up_to: Position, state: bool) 
         media::remove_uses(write, pos)?;
         if redacted {
             media::expire_deleted(write, &event_id)?;
+            announcements::forget(write, nid, pos)?;
         }
         if is_state {
-            write.run("INSERT OR REPLACE INTO redactions VALUES (?1, ?2)", (&event_id, write.pos.0))?;
+            write.run(
+                "INSERT OR REPLACE INTO redactions VALUES (?1, ?2, ?3)",
+                (&event_id, write.pos.0, nid),
+            )?;
             write.run("UPDATE events SET redacted = 1 WHERE event_id = ?1", [&event_id])?;
             write.run("UPDATE timeline SET redacted = 1 WHERE room = ?1 AND pos = ?2", (nid, pos.0))?;
         } else {
@@ -294,6 +300,7 @@ fn expire_unlisted(write: &Write<'_>, nid: i64, up_to: Position, state: bool) ->
         if !is_state {
             relations::forget(write, nid, &event_id, past)?;
             mark(write, nid, &event_id, past, WITHDRAWN)?;
+            announcements::forget(write, nid, past)?;
         }
     }
     remove_contents(write, nid, &positions)
@@ -306,6 +313,7 @@ pub(super) fn begin_purge(write: &Write<'_>, nid: i64) -> Result<()> {
         [nid],
     )?;
     write.run("DELETE FROM staged_state WHERE room = ?1", [nid])?;
+    write.run("DELETE FROM unannounced_erasures WHERE room = ?1", [nid])?;
     Ok(())
 }
 

@@ -1,13 +1,16 @@
 //! Full-text search in messages, room names and topics that are not encrypted. Specification: Client-Server API,
 //! "Server Side Search".
 //!
+//! Each form of a message has its own entry: the original, and each edit with its new text. Which of them is the present one
+//! depends on what the viewer may see, so the caller decides that.
+//!
 //! The index writes a new segment in every commit that changes it. Short messages therefore wait in the table
 //! `search_pending`, and are indexed together. A search examines both.
 
 use std::ops::Range;
 
 use alphorn_model::{
-    Position, Seq,
+    Position, Relation, Seq,
     text::{fold_for_search, is_ignorable, is_in_word, is_joiner},
 };
 
@@ -326,8 +329,10 @@ pub(super) fn apply(write: &Write<'_>, nid: i64, head: &Head<'_>) -> Result<()> 
     add(write, nid, head, true)
 }
 
-/// Adds the event at the position of `write`, which was in the index before. Unless it `may_wait`, it does not become pending.
+/// Derives the words of the event at the position of `write` again. Unless it `may_wait`, it does not become pending.
 pub(crate) fn add_again(write: &Write<'_>, reader: &Reader<'_>, may_wait: bool) -> Result<()> {
+    forget(write, write.pos)?;
+
     let missing = || StoreError::Inconsistent(format!("the indexed event at {} is missing", write.pos.0));
     let (fact, _) = reader.event_fact(write.pos)?.ok_or_else(missing)?;
     let (nid, _) = reader.event_position(fact.event_id.as_str())?.ok_or_else(missing)?;
@@ -340,6 +345,8 @@ fn add(write: &Write<'_>, nid: i64, head: &Head<'_>, may_wait: bool) -> Result<(
         body: Option<serde_json::Value>,
         name: Option<serde_json::Value>,
         topic: Option<serde_json::Value>,
+        #[serde(rename = "m.new_content")]
+        new_content: Option<serde_json::Value>,
     }
     let searched = match head.state_key.as_deref() {
         None => head.kind == "m.room.message",
@@ -349,7 +356,11 @@ fn add(write: &Write<'_>, nid: i64, head: &Head<'_>, may_wait: bool) -> Result<(
     if !searched {
         return Ok(());
     }
-    let Ok(words) = serde_json::from_str::<Words>(head.raw_content()) else { return Ok(()) };
+    let Ok(mut words) = serde_json::from_str::<Words>(head.raw_content()) else { return Ok(()) };
+    if Relation::parse(head.raw_content()).is_some() && write.reader().is_edit(nid, write.pos)? {
+        words.body = words.new_content.and_then(|content| content.get("body").cloned());
+    }
+
     let text = |kind: &str, value: &Option<serde_json::Value>| {
         let text = value.as_ref().and_then(serde_json::Value::as_str)?;
         Some(tokens(nid, text)).filter(|tokens| head.kind == kind && !tokens.is_empty())

@@ -355,6 +355,25 @@ impl Reader<'_> {
         Ok(TimelinePage { reader: self, rows: rows.into_iter() })
     }
 
+    /// Like [`Reader::timeline_backwards`], without redacted events and the redactions that have removed them.
+    pub fn timeline_without_redactions(
+        &self,
+        room: i64,
+        after: Position,
+        up_to: Position,
+        limit: usize,
+    ) -> Result<TimelinePage<'_>> {
+        let rows = self.all(
+            "SELECT event_id, room, pos, redacted FROM timeline t WHERE room = ?1 AND pos > ?2 AND pos <= ?3 \
+             AND redacted = 0 AND (state = 1 OR time > ?5) \
+             AND NOT EXISTS (SELECT 1 FROM redactions r WHERE r.pos = t.pos) \
+             ORDER BY pos DESC LIMIT ?4",
+            (room, after.0, up_to.0, limit, self.cutoff(room)?),
+            map_row,
+        )?;
+        Ok(TimelinePage { reader: self, rows: rows.into_iter() })
+    }
+
     /// Like [`Reader::timeline_backwards`], from the cached end of the timeline. `None` if that may not contain all rows.
     fn rows_from_tail(
         &self,

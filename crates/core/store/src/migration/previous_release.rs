@@ -1,11 +1,14 @@
-//! Where the same facts result in other rows than in version 1.2.0: the words by which messages are found.
-//!
-//! The old rows say what can be found, and the usual code derives its words again.
+//! Where the same facts result in other rows than in version 1.2.0: the rooms of redactions, the ends of permanent purges,
+//! the erasures to announce, and the words of edits.
 
-use alphorn_model::{Position, Seq};
+use alphorn_model::{Position, Seq, data_map::Category};
 use rusqlite::Connection;
 
-use crate::{Origin, Reader, Result, Write, index::search, progress::Reporter};
+use crate::{
+    Origin, Reader, Result, StoreError, Write,
+    index::{privacy::announcements, search},
+    progress::Reporter,
+};
 
 /// The format and the fingerprint of its tables.
 pub(super) const LAYOUT: (u32, &str) = (11, "988592abe082ab1b");
@@ -24,27 +27,50 @@ pub(super) fn upgrade(connection: &Connection, reporter: Reporter) -> Result<()>
         transactions: None,
     };
 
-    index_messages(&write, reporter)
+    let sql = "SELECT 1 FROM history_purges WHERE permanent";
+    if write.reader().one(sql, [], |_| Ok(()))?.is_some() {
+        let why = "only a rebuild can derive where a permanent purge of history has ended".to_owned();
+        return Err(StoreError::Record { seq: write.seq, why });
+    }
+
+    let transaction = connection.unchecked_transaction()?;
+    write.run("UPDATE redactions SET room = e.room FROM events e WHERE e.event_id = target", [])?;
+    queue_announcements(&write)?;
+    transaction.commit()?;
+
+    index_edits(&write, reporter)
 }
 
-fn index_messages(write: &Write<'_>, mut reporter: Reporter) -> Result<()> {
+/// Finds the events that erasures have removed. Devices still have them.
+fn queue_announcements(write: &Write<'_>) -> Result<()> {
     let reader = write.reader();
-    let sql = "SELECT id, 0 FROM search_docsize UNION ALL SELECT pos, 1 FROM search_pending ORDER BY 1";
-    let events = reader.all(sql, [], |row| Ok((Position(row.get(0)?), row.get::<_, bool>(1)?)))?;
+    let sql = "SELECT f.user, f.pos FROM erasures e CROSS JOIN person_facts f \
+               WHERE f.user = e.user AND f.category IN (?1, ?2) AND f.erasable = 0 AND f.room IS NOT NULL";
+    let categories = (Category::Messages as u8, Category::Rooms as u8);
+
+    for (user, position) in reader.all(sql, categories, |row| <(String, i64)>::try_from(row))? {
+        if let Some(event_id) = reader.event_id_at(Position(position))? {
+            announcements::add(&Write { subject: &user, ..*write }, &event_id)?;
+        }
+    }
+    Ok(())
+}
+
+/// Indexes each edit by its new text.
+fn index_edits(write: &Write<'_>, mut reporter: Reporter) -> Result<()> {
+    let reader = write.reader();
+    let sql = "SELECT r.pos, coalesce((SELECT u.pos FROM unlisted_events u WHERE u.past = r.pos), r.pos) \
+               FROM relations r WHERE r.rel_type = 'm.replace' AND r.kind = 'm.room.message' ORDER BY r.pos";
+    let edits = reader.all(sql, [], |row| Ok((Position(row.get(0)?), Position(row.get(1)?))))?;
     let last_segment: Seq = write.seq - write.seq % search::RECORDS_PER_SEGMENT;
 
-    write
-        .connection
-        .execute_batch("INSERT INTO search (search) VALUES ('delete-all'); DELETE FROM search_pending")?;
-
     let mut done = 0;
-    for part in events.chunks(EVENTS_PER_TRANSACTION) {
+    for part in edits.chunks(EVENTS_PER_TRANSACTION) {
         let transaction = write.connection.unchecked_transaction()?;
-        for &(pos, was_pending) in part {
-            let may_wait = was_pending || pos > Position::end_of(last_segment);
-            search::add_again(&Write { pos, ..*write }, &reader, may_wait)?;
+        for &(pos, in_log) in part {
+            search::add_again(&Write { pos, ..*write }, &reader, in_log > Position::end_of(last_segment))?;
             done += 1;
-            reporter.show(done, events.len() as u64);
+            reporter.show(done, edits.len() as u64);
         }
         transaction.commit()?;
     }

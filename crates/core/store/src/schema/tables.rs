@@ -29,7 +29,7 @@ pub(super) const DERIVED: &[(&str, &str)] = &[
         "room INTEGER NOT NULL, pos INTEGER NOT NULL, sender TEXT NOT NULL, expires_at INTEGER NOT NULL, \
          bytes INTEGER NOT NULL, PRIMARY KEY (room, pos)",
     ),
-    ("redactions", "target TEXT PRIMARY KEY, pos INTEGER NOT NULL"),
+    ("redactions", "target TEXT PRIMARY KEY, pos INTEGER NOT NULL, room INTEGER NOT NULL DEFAULT 0"),
     (
         "state_history",
         "room INTEGER NOT NULL, kind TEXT NOT NULL, state_key TEXT NOT NULL, pos INTEGER NOT NULL, \
@@ -86,11 +86,11 @@ pub(super) const DERIVED: &[(&str, &str)] = &[
         "room INTEGER NOT NULL, pos INTEGER NOT NULL, edge INTEGER NOT NULL, next INTEGER, missing TEXT NOT NULL, \
          PRIMARY KEY (room, pos)",
     ),
-    // Purges of a room's oldest history. `done` is the last position that was examined.
+    // Purges of a room's oldest history. `done` is the last position that was examined. `ended`: where a permanent one ended.
     (
         "history_purges",
         "id TEXT PRIMARY KEY, room INTEGER NOT NULL, up_to INTEGER NOT NULL, until_ms INTEGER, \
-         permanent INTEGER NOT NULL, done INTEGER NOT NULL, status INTEGER NOT NULL",
+         permanent INTEGER NOT NULL, done INTEGER NOT NULL, status INTEGER NOT NULL, ended INTEGER",
     ),
     // The latest shutdown of each room.
     (
@@ -410,6 +410,11 @@ pub(super) const DERIVED: &[(&str, &str)] = &[
         "erasures",
         "user TEXT PRIMARY KEY, pos INTEGER NOT NULL, requested_at INTEGER NOT NULL, due INTEGER, \
          deferred INTEGER NOT NULL, completed_at INTEGER",
+    ),
+    // Erased events for which devices have not received a redaction yet.
+    (
+        "unannounced_erasures",
+        "room INTEGER NOT NULL, pos INTEGER NOT NULL, user TEXT NOT NULL, PRIMARY KEY (room, pos, user)",
     ),
     // --- hooks
     (

@@ -9,8 +9,9 @@ use std::{
 };
 
 use alphorn_domain::prune;
+use alphorn_engine::view::EventHead;
 use alphorn_media::MediaId;
-use alphorn_model::RoomVersionId;
+use alphorn_model::{RoomVersionId, fact::Placement};
 use alphorn_store::{Purge, Reader, RoomRow};
 use serde::Serialize;
 
@@ -121,6 +122,12 @@ fn write_events(source: &Source<'_>, room: &RoomRow, path: PathBuf) -> Result<us
     let (mut lines, mut count) = (LineWriter::create(path)?, 0);
     source.each_event(room, |reader, event| {
         let Some((fact, time)) = event_fact(reader, event.position)? else { return Ok(()) };
+        // An import continues the room from its last event, and nothing may follow the redaction of somebody who has left.
+        if fact.placement == Placement::Missed
+            && EventHead::parse(&event).is_ok_and(|head| head.is_redaction())
+        {
+            return Ok(());
+        }
         let pdu = if event.redacted_by.is_some() { prune(&event.pdu, &rules)? } else { event.pdu };
         count += 1;
         lines.write(&Event { event_id: event.event_id, time, pdu, resolved: fact.resolved })

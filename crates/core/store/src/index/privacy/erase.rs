@@ -12,7 +12,7 @@ use alphorn_model::{
 };
 use serde_json::Value;
 
-use super::{ENTRIES, KeepRules, PersonEntry, entry};
+use super::{ENTRIES, KeepRules, PersonEntry, announcements, entry};
 use crate::{
     Result,
     index::{
@@ -126,9 +126,10 @@ fn remove_event(write: &Write<'_>, event_id: &str) -> Result<bool> {
     relations::forget(write, nid, event_id, pos)?;
     // Without its content, an edit of a deleted message is no longer recognised as one.
     let mark = if redacted == WITHHELD { WITHHELD } else { REDACTED };
-    write.run("INSERT OR REPLACE INTO redactions VALUES (?1, ?2)", (event_id, write.pos.0))?;
+    write.run("INSERT OR REPLACE INTO redactions VALUES (?1, ?2, ?3)", (event_id, write.pos.0, nid))?;
     write.run("UPDATE events SET redacted = ?2 WHERE event_id = ?1", (event_id, mark))?;
     write.run("UPDATE timeline SET redacted = ?3 WHERE room = ?1 AND pos = ?2", (nid, pos.0, mark))?;
+    announcements::add(write, event_id)?;
     Ok(true)
 }
 
