@@ -126,7 +126,7 @@ function createStores(database: SessionDatabase): void {
     database.createObjectStore("people", { keyPath: ["room", "user"] });
 }
 
-/** `History.cleanEarlierRows` gives the existing rows the fields of these indexes. */
+/** `history/earlierRows.ts` gives the existing rows the fields of these indexes. */
 function indexChanges(database: SessionDatabase, transaction: UpgradeTransaction<SessionSchema>): void {
     const events = transaction.objectStore("events");
     events.createIndex("at", ["room", "at"]);

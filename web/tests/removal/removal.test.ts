@@ -247,8 +247,10 @@ test("messages that a wrong clock has removed are asked for again", async () => 
     expect(await device.words()).toEqual(["b", "c"]);
 });
 
+const FIRST_SEGMENT_EVENTS = 150;
+
 /** Writes the stores as version 1.2 did, whose schema is that of the fixture. */
-async function storeAsVersion12(device: Device, events: StoredEvent[]): Promise<void> {
+async function storeAsVersion12(device: Device, behindGap: StoredEvent[], events: StoredEvent[]): Promise<void> {
     const { stores } = databases.find(({ name }) => name.startsWith("alphorn-kept"))!;
     const database = await openDB("alphorn-kept:@anna:test:A", 1, {
         upgrade(created) {
@@ -259,14 +261,19 @@ async function storeAsVersion12(device: Device, events: StoredEvent[]): Promise<
         },
     });
 
-    const at = { room: ROOM, segment: 1 };
-    for (const [place, event] of events.entries()) {
-        const previous = events[place - 1]?.event_id ?? null;
-        await database.put("events", { ...at, place, id: event.event_id, event, previous });
+    const chains = [behindGap, events.slice(0, FIRST_SEGMENT_EVENTS), events.slice(FIRST_SEGMENT_EVENTS)];
+    for (const [segment, chain] of chains.entries()) {
+        const at = { room: ROOM, segment };
+        for (const [place, event] of chain.entries()) {
+            const previous = events[events.indexOf(event) - 1]?.event_id ?? null;
+            await database.put("events", { ...at, place, id: event.event_id, event, previous });
+        }
+
+        const last = chain.length - 1;
+        await database.put("segments", { ...at, first: 0, last, before: null, bytes: 1e6, usedAt: 1 });
+        await database.put("tokens", { ...at, token: `start${segment}`, place: 0 });
+        await database.put("tokens", { ...at, token: "end", place: last });
     }
-    const last = events.length - 1;
-    await database.put("segments", { ...at, first: 0, last, before: null, whole: true, bytes: 1e6, usedAt: 1 });
-    await database.put("tokens", { ...at, token: "end", place: last });
     await database.put("journal", { since: "t0", next: "t1", body: JSON.stringify(events), at: 1, taken: true });
     database.close();
 
@@ -295,7 +302,7 @@ test("what version 1.2 has stored is cleaned, also in several attempts, and the 
         edit(301, 1, "expiredEdit"),
         redaction(302, 2),
     ];
-    await storeAsVersion12(device, events);
+    await storeAsVersion12(device, [message(2.5, "deletedInGap")], events);
 
     const interrupted = await device.open();
     await interrupted.history.readOlder(ROOM, "end", 1);

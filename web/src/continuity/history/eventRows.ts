@@ -1,5 +1,5 @@
 /**
- * Removes what is gone from the rows of the stored history.
+ * Finds the rows of the stored history, and removes what is gone from them.
  *
  * A message, its edits and their redactions form a family, whose rows are found by the indexes `id` and `target`. They can
  * arrive in any order. So whenever one is written or reported, the whole family is read, and each row is replaced by what remains
@@ -7,7 +7,7 @@
  */
 import type { IDBPTransaction } from "idb";
 import { expiringTimeOf, remainsOf, type RoomChanges, targetOf } from "../../model/remains.ts";
-import type { Event, EventRow, SessionSchema } from "../sessionDatabase.ts";
+import type { Event, EventRow, SegmentRow, SessionSchema } from "../sessionDatabase.ts";
 
 export type StoreName = "events" | "tokens" | "segments" | "people" | "progress";
 export type ReadTransaction = IDBPTransaction<SessionSchema, StoreName[], IDBTransactionMode>;
@@ -16,6 +16,38 @@ export type WriteTransaction = IDBPTransaction<SessionSchema, StoreName[], "read
 /** Every row that is written comes from here, so that the indexes find it. */
 export function rowWith(row: Omit<EventRow, "event">, event: Event): EventRow {
     return { ...row, event, at: expiringTimeOf(event) ?? undefined, target: targetOf(event) ?? undefined };
+}
+
+export function eventAt(
+    transaction: ReadTransaction,
+    room: string,
+    segment: number,
+    place: number,
+): Promise<EventRow | undefined> {
+    return transaction.objectStore("events").get([room, segment, place]);
+}
+
+export function eventById(transaction: ReadTransaction, room: string, id: string): Promise<EventRow | undefined> {
+    return transaction.objectStore("events").index("id").get([room, id]);
+}
+
+export async function eventBefore(transaction: ReadTransaction, row: EventRow): Promise<EventRow | undefined> {
+    const { room, segment, place, previous } = row;
+    if (previous !== undefined) return previous === null ? undefined : eventById(transaction, room, previous);
+
+    const stored = await transaction.objectStore("segments").get([room, segment]);
+    const at = stored?.first === place ? stored.before : { segment, place };
+
+    return at ? eventAt(transaction, room, at.segment, at.place - 1) : undefined;
+}
+
+export async function deleteSegment(transaction: WriteTransaction, { room, segment }: SegmentRow): Promise<void> {
+    const range = IDBKeyRange.bound([room, segment, -Infinity], [room, segment, Infinity]);
+    await transaction.objectStore("events").delete(range);
+    await transaction.objectStore("segments").delete([room, segment]);
+
+    const tokens = transaction.objectStore("tokens");
+    for (const token of await tokens.index("place").getAll(range)) await tokens.delete([token.room, token.token]);
 }
 
 /** Cleans the families of the events with these ids. `changes` learns from them. Returns how many bytes that has added. */

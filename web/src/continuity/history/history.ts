@@ -15,7 +15,18 @@ import type { Event, EventRow, SegmentRow, SessionDatabase, TokenRow } from "../
 import { logged } from "../../model/failureLog.ts";
 import { KnownChanges } from "../../model/knownChanges.ts";
 import { remainsOf, type RoomChanges } from "../../model/remains.ts";
-import { cleanFamilies, type ReadTransaction, rowWith, type StoreName, type WriteTransaction } from "./eventRows.ts";
+import { cleanSomeEarlierRows } from "./earlierRows.ts";
+import {
+    cleanFamilies,
+    deleteSegment,
+    eventAt,
+    eventBefore,
+    eventById,
+    type ReadTransaction,
+    rowWith,
+    type StoreName,
+    type WriteTransaction,
+} from "./eventRows.ts";
 
 export interface Page {
     chunk: Event[];
@@ -175,7 +186,11 @@ export class History {
     /** Indexes and cleans the rows that version 1.2 has written. It continues where an earlier page has stopped. */
     async cleanEarlierRows(): Promise<void> {
         while (await this.#database.get("progress", "events"))
-            await this.#enqueue((transaction) => this.#cleanSomeEarlierRows(transaction));
+            await this.#enqueue(async (transaction) => {
+                const growth = await cleanSomeEarlierRows(transaction, this.changes, REMOVAL_BATCH);
+                if (this.#bytes !== null) this.#bytes += growth;
+                this.#oldest.clear();
+            });
     }
 
     /** The stored bytes. */
@@ -191,7 +206,7 @@ export class History {
         let gone = false;
         for (const row of rows.sort((a, b) => a.usedAt - b.usedAt)) {
             if (total <= bytes) break;
-            await this.#deleteSegment(row);
+            await runTransaction(this.#database, STORES, "readwrite", (transaction) => deleteSegment(transaction, row));
             total -= row.bytes;
             gone = true;
         }
@@ -229,29 +244,6 @@ export class History {
         }
     }
 
-    async #cleanSomeEarlierRows(transaction: WriteTransaction): Promise<void> {
-        const [events, progress] = [transaction.objectStore("events"), transaction.objectStore("progress")];
-        const { after } = (await progress.get("events")) ?? {};
-        if (after === undefined) return;
-
-        const rows = await events.getAll(after && IDBKeyRange.lowerBound(after, true), REMOVAL_BATCH);
-        await Promise.all(rows.map((row) => events.put(rowWith(row, row.event))));
-
-        for (const room of new Set(rows.map((row) => row.room))) {
-            const own = rows.filter((row) => row.room === room);
-            const changes = this.changes.forkOf(room);
-            for (const { event } of own) changes.learn(event);
-
-            const outdated = own.filter(({ event }) => remainsOf(event, changes) !== event).map(({ id }) => id);
-            await this.#clean(transaction, changes, [...changes.subjects, ...outdated]);
-            this.#oldest.delete(room);
-        }
-
-        const last = rows.at(-1);
-        if (last) await progress.put({ after: [last.room, last.segment, last.place] }, "events");
-        else await progress.delete("events");
-    }
-
     async #clean(transaction: WriteTransaction, changes: RoomChanges, ids: readonly string[]): Promise<void> {
         const growth = await cleanFamilies(transaction, changes, ids);
         if (this.#bytes !== null) this.#bytes += growth;
@@ -269,21 +261,6 @@ export class History {
 
             await work(transaction, changes);
             await this.#clean(transaction, changes, changes.subjects);
-        });
-    }
-
-    async #deleteSegment({ room, segment }: SegmentRow): Promise<void> {
-        await runTransaction(this.#database, STORES, "readwrite", async (transaction) => {
-            const range = IDBKeyRange.bound(
-                [room, segment, Number.NEGATIVE_INFINITY],
-                [room, segment, Number.POSITIVE_INFINITY],
-            );
-            await transaction.objectStore("events").delete(range);
-            await transaction.objectStore("segments").delete([room, segment]);
-            const tokens = transaction.objectStore("tokens");
-            for (const token of await tokens.index("place").getAll(range)) {
-                await tokens.delete([token.room, token.token]);
-            }
         });
     }
 
@@ -356,16 +333,6 @@ async function eventAfter(transaction: ReadTransaction, room: string, token: str
     return at && eventAt(transaction, room, at.segment, at.place);
 }
 
-async function eventBefore(transaction: ReadTransaction, row: EventRow): Promise<EventRow | undefined> {
-    const { room, segment, place, previous } = row;
-    if (previous !== undefined) return previous === null ? undefined : eventById(transaction, room, previous);
-
-    const stored = await transaction.objectStore("segments").get([room, segment]);
-    const at = stored?.first === place ? stored.before : { segment, place };
-
-    return at ? eventAt(transaction, room, at.segment, at.place - 1) : undefined;
-}
-
 async function putToken(transaction: WriteTransaction, token: string, after: EventRow): Promise<void> {
     const { room, segment, place } = after;
 
@@ -382,19 +349,6 @@ async function isBeginning(transaction: ReadTransaction, { room, segment, place,
     const stored = await transaction.objectStore("segments").get([room, segment]);
 
     return event.type === "m.room.create" || (stored?.whole === true && stored.first === place);
-}
-
-function eventAt(
-    transaction: ReadTransaction,
-    room: string,
-    segment: number,
-    place: number,
-): Promise<EventRow | undefined> {
-    return transaction.objectStore("events").get([room, segment, place]);
-}
-
-function eventById(transaction: ReadTransaction, room: string, id: string): Promise<EventRow | undefined> {
-    return transaction.objectStore("events").index("id").get([room, id]);
 }
 
 async function tokenAt(
