@@ -82,7 +82,7 @@ test("a file goes with its message, or with the edit that drops it", () => {
     expect(isGone(changesOf([redaction(4, 3)]), ofEdit)).toBe(true);
 });
 
-test("malformed events neither throw nor change with a second pass", () => {
+test("malformed events neither throw nor change with a second pass", async () => {
     const id = fc.constantFrom("$1", "$2", "$3");
     const or = <T>(valid: fc.Arbitrary<T>) => fc.oneof(valid, valid, valid, fc.jsonValue({ maxDepth: 1 }));
     const relation = fc.record({ rel_type: or(fc.constant("m.replace")), event_id: or(id), "m.in_reply_to": or(id) });
@@ -92,7 +92,7 @@ test("malformed events neither throw nor change with a second pass", () => {
     const type = fc.constantFrom("m.room.message", "m.room.encrypted", "m.room.redaction");
     const events = fc.array(fc.record({ type, content }), { maxLength: 3 });
 
-    fc.assert(
+    await fc.assert(
         fc.property(events, (parts) => {
             const once = clean(parts.map((part, index) => message(index + 1, "a", part)));
             for (const [index, event] of clean(once).entries()) expect(event).toBe(once[index]);
