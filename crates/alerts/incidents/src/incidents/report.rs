@@ -10,7 +10,11 @@ use alphorn_alerts::{
     texts::Texts,
 };
 use alphorn_alerts::{
-    commands::conflict, people::Person, principal::Principal, report::cell, schedule::format_utc,
+    commands::conflict,
+    csv::{Cell, Csv},
+    people::Person,
+    principal::Principal,
+    schedule::format_utc,
 };
 use alphorn_engine::ReadError;
 use alphorn_model::{Refusal, TimestampMs, alert::Stage, text::escape_markup};
@@ -191,15 +195,14 @@ fn help_rows(
 }
 
 fn csv(sections: Vec<Section>) -> String {
-    let mut csv = "\u{feff}section,time_utc,kind,text,person,entered_by\r\n".to_owned();
-    for (name, rows) in sections {
-        for row in rows {
-            // A spreadsheet that ignores the quotes would start a cell after a line break or tab.
-            let cells = row.map(|text| cell(&text.replace(['\n', '\t'], " ")));
-            csv.extend([name, ",", &cells.join(","), "\r\n"]);
+    let mut csv = Csv::new(["section", "time_utc", "kind", "text", "person", "entered_by"]);
+    for (section, rows) in sections {
+        for [time, kind, text, person, by] in rows {
+            let [kind, text, person, by] = [&kind, &text, &person, &by].map(|text| Cell::Text(text));
+            csv.push([Cell::Text(section), Cell::Value(time), kind, text, person, by]);
         }
     }
-    csv
+    csv.finish()
 }
 
 fn html(incident: &Incident, sections: Vec<Section>) -> String {
