@@ -12,6 +12,13 @@ const CONTENT_BYTES_MAX: usize = 45_000;
 const SPAN_BYTES_MAX: usize = 1_000;
 const DEPTH_MAX: usize = 3;
 
+/// After three backticks, these name the language of a block of code. Any other word there belongs to the message.
+const LANGUAGES: &str = "\
+    bash c c# c++ console cpp cs csharp css dart diff docker dockerfile elixir erlang go golang groovy haskell html http ini \
+    java javascript js json jsx julia kotlin latex lua makefile markdown matlab md nginx objectivec perl php plaintext \
+    powershell ps1 py python r rb ruby rust scala scss sh shell sql swift tex text toml ts tsx txt typescript vbnet xml \
+    yaml yml zsh";
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Dialect {
     Slack,
@@ -137,9 +144,7 @@ impl Converter<'_> {
     fn code<'t>(&mut self, text: &'t str) -> Option<&'t str> {
         if let Some((block, rest)) = text.strip_prefix("```").and_then(|text| text.split_once("```")) {
             let block = self.unescape(block);
-            // In Markdown, the first line names the language.
-            let lines = block.split_once('\n').filter(|_| self.dialect == Dialect::Mattermost);
-            let code = lines.map_or(block.as_str(), |(_, code)| code).trim_matches('\n');
+            let code = self.without_language(&block).trim_matches(['\r', '\n']);
             self.markup(
                 &format!("```{block}```"),
                 &format!("<pre><code>{}</code></pre>", escape_markup(code)),
@@ -150,6 +155,22 @@ impl Converter<'_> {
         let code = self.unescape(code);
         self.markup(&format!("`{code}`"), &format!("<code>{}</code>", escape_markup(&code)));
         Some(rest)
+    }
+
+    /// In Markdown, a block that starts a line can name its language.
+    fn without_language<'t>(&self, block: &'t str) -> &'t str {
+        let starts_line = self.plain.is_empty() || self.plain.ends_with('\n');
+        let is_language =
+            |line: &str| LANGUAGES.split(' ').any(|name| name.eq_ignore_ascii_case(line.trim()));
+
+        match block.split_once('\n') {
+            Some((first, code))
+                if self.dialect == Dialect::Mattermost && starts_line && is_language(first) =>
+            {
+                code
+            }
+            _ => block,
+        }
     }
 
     fn emphasis<'t>(&mut self, text: &'t str, depth: usize) -> Option<&'t str> {
@@ -204,7 +225,9 @@ impl Converter<'_> {
 
     fn markdown_link<'t>(&mut self, text: &'t str) -> Option<&'t str> {
         let (label, rest) = span(text, "[", "]")?;
-        let (address, rest) = span(rest, "(", ")")?;
+        // Words after the address would be hidden in the link.
+        let (address, rest) =
+            span(rest, "(", ")").filter(|(address, _)| !address.contains(char::is_whitespace))?;
         self.link(address, label);
         Some(rest)
     }
@@ -269,6 +292,21 @@ mod tests {
     }
 
     #[test]
+    fn words_after_three_backticks_are_shown() {
+        for (text, expected) in [
+            ("```Do not give\n5 mg```", "<pre><code>Do not give\n5 mg</code></pre>"),
+            ("```STOP\nheparin\n```", "<pre><code>STOP\nheparin</code></pre>"),
+            ("```sh as root\nls\n```", "<pre><code>sh as root\nls</code></pre>"),
+            ("Please ```go\nnow``` to 4B", "Please <pre><code>go\nnow</code></pre> to 4B"),
+        ] {
+            for dialect in [Dialect::Slack, Dialect::Mattermost] {
+                assert_eq!(html(text, dialect).as_deref(), Some(expected));
+            }
+        }
+        assert_eq!(html("```go\nnow```", Dialect::Slack).as_deref(), Some("<pre><code>go\nnow</code></pre>"));
+    }
+
+    #[test]
     fn a_card_joins_the_text_unless_it_is_too_long() {
         let with = |plain: String| {
             bodies(
@@ -294,6 +332,7 @@ mod tests {
             "https://a.test/_a_",
             "<javascript:a|b>",
             "[a](javascript:b)",
+            "[dose](https://a.test not for children)",
             "<é",
         ] {
             assert_eq!(html(text, Dialect::Slack), None, "{text}");
