@@ -4,6 +4,8 @@
 //! only the first restart; the nodes exchange the others without it. After a start of the program, or when another node
 //! takes over, the whole delay of such an event starts again: it may be sent late, but never early.
 
+mod failed;
+
 use std::{collections::HashMap, time::Duration};
 
 use alphorn_domain::NewEvent;
@@ -15,6 +17,8 @@ use alphorn_store::{DelayedEventStatus, ScheduledEvent};
 use alphorn_worker::{Backoff, NextRound, Outcome, Worker};
 
 use crate::{AccountHandle, Engine, ReadError, RoomCommand, call_membership::ends_call};
+
+pub(crate) use failed::failure_fact;
 
 /// The longest delay in milliseconds.
 pub const DELAY_MS_MAX: TimestampMs = 7 * 24 * 60 * 60 * 1_000;
@@ -40,7 +44,7 @@ const RETRY_MS: TimestampMs = 60_000;
 pub enum DelayedEventAction {
     /// Send it now.
     Send,
-    /// Never send it.
+    /// Never send it, or dismiss it after it has failed.
     Cancel,
     /// Restart its delay.
     Restart,
@@ -101,7 +105,13 @@ impl Engine {
                 self.send_delayed_event(&scheduled).await
             }
             (DelayedEventStatus::Scheduled(scheduled), DelayedEventAction::Cancel) => {
-                self.end_delayed_event(&scheduled, false).await
+                self.end_delayed_event(&scheduled.user, id, false).await
+            }
+            // Whoever had the device knows the id, and must not be able to hide what happened.
+            (DelayedEventStatus::Ended { user: owner, has_failed: true, .. }, DelayedEventAction::Cancel)
+                if user.is_some() =>
+            {
+                self.end_delayed_event(&owner, id, false).await
             }
             (DelayedEventStatus::Scheduled(scheduled), DelayedEventAction::Restart) => {
                 self.restart_delay(&scheduled).await
@@ -139,7 +149,7 @@ impl Engine {
         let event =
             NewEvent { transaction: Some(transaction), sticky_ms: scheduled.event.sticky_ms, ..event };
         self.room(room).execute(RoomCommand::Event(event)).await?;
-        self.end_delayed_event(scheduled, true).await
+        self.end_delayed_event(&scheduled.user, id, true).await
     }
 
     /// Refuses events of accounts that were locked, suspended or deactivated after they scheduled them.
@@ -163,13 +173,17 @@ impl Engine {
         Ok(())
     }
 
-    async fn end_delayed_event(&self, scheduled: &ScheduledEvent, sent: bool) -> Result<(), Refusal> {
-        let id = scheduled.event.id.clone();
+    /// Ends an event that is scheduled or has failed, and removes its content.
+    async fn end_delayed_event(&self, user: &str, id: &str, sent: bool) -> Result<(), Refusal> {
+        let id = id.to_owned();
         self.ephemeral().forget_delay(&id);
-        self.decide(Aggregate::User(scheduled.user.clone()), move |reader| -> Result<_, ReadError> {
-            let is_scheduled = matches!(reader.delayed_event(&id)?, Some(DelayedEventStatus::Scheduled(_)));
-            let fact = DelayedEventFact::Ended { id: id.clone(), sent };
-            Ok((Vec::from_iter(is_scheduled.then_some(Fact::DelayedEvent(fact))), ()))
+        self.decide(Aggregate::User(user.to_owned()), move |reader| -> Result<_, ReadError> {
+            let is_open = matches!(
+                reader.delayed_event(&id)?,
+                Some(DelayedEventStatus::Scheduled(_) | DelayedEventStatus::Ended { has_failed: true, .. })
+            );
+            let fact = DelayedEventFact::Ended { id: id.clone(), sent, error: None };
+            Ok((Vec::from_iter(is_open.then_some(Fact::DelayedEvent(fact))), ()))
         })
         .await
     }
@@ -181,9 +195,12 @@ impl Engine {
             .gather(INTERVAL)
             .error_backoff(Backoff::constant(INTERVAL));
         let state = (&self, self.now_ms(), HashMap::new());
-        worker
-            .run_with(state, |(engine, start, retries)| Box::pin(engine.send_due_events(*start, retries)))
-            .await;
+        tokio::join!(
+            worker.run_with(state, |(engine, start, retries)| Box::pin(
+                engine.send_due_events(*start, retries)
+            )),
+            self.run_expiry_of_failed_events(),
+        );
     }
 
     /// `retries`: when to try again to send events, by id.
@@ -201,7 +218,7 @@ impl Engine {
             for scheduled in page.iter().filter(|scheduled| self.is_due(scheduled, start, now)) {
                 let id = &scheduled.event.id;
                 if !retries.contains_key(id)
-                    && let Some(pause) = self.send_or_drop(scheduled).await
+                    && let Some(pause) = self.send_or_fail(scheduled).await
                 {
                     retries.insert(id.clone(), self.now_ms().saturating_add(pause));
                 }
@@ -232,9 +249,9 @@ impl Engine {
         delay_start.saturating_add(scheduled.event.delay_ms) <= now
     }
 
-    /// Sends an event, and drops it if the room will never accept it. Returns the pause before the next attempt, if one is
+    /// Sends an event, and lets it fail if the room will never accept it. Returns the pause before the next attempt, if one is
     /// necessary. A failure must not delay the events of others.
-    async fn send_or_drop(&self, scheduled: &ScheduledEvent) -> Option<TimestampMs> {
+    async fn send_or_fail(&self, scheduled: &ScheduledEvent) -> Option<TimestampMs> {
         let refusal = self.send_delayed_event(scheduled).await.err()?;
         let room = &scheduled.event.room;
         if let Some(pause) = retry_pause(&refusal) {
@@ -242,7 +259,7 @@ impl Engine {
             return Some(pause);
         }
         tracing::info!(%room, %refusal, "a delayed event was refused");
-        self.end_delayed_event(scheduled, false).await.err().map(|_| WRITE_RETRY_MS)
+        self.fail_delayed_event(scheduled, refusal).await.err().map(|_| WRITE_RETRY_MS)
     }
 }
 

@@ -3,14 +3,17 @@
 use std::collections::BTreeSet;
 
 use alphorn_model::{
-    Aggregate, Fact, RawJson, Refusal,
-    fact::{AccessKeyKind, AccountFact, DelayedEventFact, KeysFact},
+    Aggregate, ErrorCode, Fact, RawJson, Refusal,
+    fact::{AccessKeyKind, AccountFact, KeysFact},
 };
 use alphorn_store::Reader;
 use serde_json::Value;
 
 use crate::{
-    AccountHandle, ReadError, call_membership::ends_call, delayed_events::DELAYED_EVENTS_MAX, push::Pusher,
+    AccountHandle, ReadError,
+    call_membership::ends_call,
+    delayed_events::{DELAYED_EVENTS_MAX, failure_fact},
+    push::Pusher,
 };
 
 /// Returns the facts of [`session_end_facts`], and those that end the user's alert topic. It belongs to no device, so any
@@ -72,9 +75,11 @@ pub fn session_end_facts(
         reader.delayed_events_of(user, DELAYED_EVENTS_MAX)?.into_iter().map(|scheduled| scheduled.event);
     let cancelled =
         events.filter(|event| is_selected(&event.device) && !ends_call(&event.event_type, &event.content));
-    facts.extend(
-        cancelled.map(|event| Fact::DelayedEvent(DelayedEventFact::Ended { id: event.id, sent: false })),
-    );
+    let reason =
+        Refusal::new(ErrorCode::UnknownToken, "the device that scheduled this message was signed out");
+    for event in cancelled {
+        facts.push(failure_fact(reader, &event, &reason)?);
+    }
     Ok(facts)
 }
 

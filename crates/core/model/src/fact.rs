@@ -44,7 +44,7 @@ pub use approval::ApprovalFact;
 pub use appservice::AppserviceFact;
 pub use archive::{ArchiveFact, KeyGap};
 pub use compliance::ComplianceFact;
-pub use delayed_event::{DelayedEvent, DelayedEventFact};
+pub use delayed_event::{DelayedEvent, DelayedEventError, DelayedEventFact};
 pub use directory::{DirectoryFact, PeopleChanges};
 pub use evidence::EvidenceFact;
 pub use graph::{GraphDetails, StateBefore, StateChange};

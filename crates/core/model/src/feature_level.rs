@@ -30,6 +30,9 @@ pub const FIFTH: u32 = 5;
 /// The level of version 1.2.
 pub const SIXTH: u32 = 6;
 
+/// The level of version 1.3.
+pub const SEVENTH: u32 = 7;
+
 /// Lines with a level and the path of a part.
 const LIST: &str = include_str!("../feature-levels.txt");
 

@@ -51,7 +51,7 @@ pub use index::{
     backups::{Backup, BackupAside, BackupSession},
     changes::Changes,
     classes::{CLASSES_MAX, Disposal, StoredClass},
-    delayed_events::{DelayedEventStatus, ScheduledEvent},
+    delayed_events::{DelayedEventStatus, FailedEvent, ScheduledEvent},
     device_lists::DeviceLists,
     devices::{Device, OpenIdToken, TokenOwner},
     directory::{RegistrationToken, ReportRow},

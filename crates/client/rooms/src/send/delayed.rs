@@ -10,7 +10,7 @@ use alphorn_http::{
 };
 use alphorn_model::fact::DelayedEvent;
 use alphorn_model::{ErrorCode, OwnedRoomId, RawJson, Refusal, RoomId, secret};
-use alphorn_store::{Membership, ScheduledEvent};
+use alphorn_store::{FailedEvent, Membership, ScheduledEvent};
 use axum::Router;
 use axum::extract::State;
 use axum::routing::{get, post, put};
@@ -231,12 +231,36 @@ async fn scheduled(app: &App, client: &Client) -> Result<Vec<Value>> {
     Ok(events.iter().map(describe).collect())
 }
 
+fn describe_failed((failed, has_expired): &(FailedEvent, bool)) -> Value {
+    let mut description = describe(&failed.scheduled);
+    description["error"] = json!(failed.error);
+    description["finalised_ts"] = failed.failed_at.into();
+    if *has_expired {
+        description["content"] = json!({});
+    }
+    description
+}
+
+async fn failed(app: &App, client: &Client) -> Result<Vec<Value>> {
+    Ok(app.engine().account(&client.user).failed_events().await?.iter().map(describe_failed).collect())
+}
+
+/// Returns the scheduled and the failed events. One that fails between the two reads is only among the latter.
+async fn listed(app: &App, client: &Client) -> Result<(Vec<Value>, Vec<Value>)> {
+    let mut scheduled = scheduled(app, client).await?;
+    let failed = failed(app, client).await?;
+
+    scheduled.retain(|event| failed.iter().all(|other| other["delay_id"] != event["delay_id"]));
+    Ok((scheduled, failed))
+}
+
 async fn list(State(app): State<App>, client: Client) -> Result {
-    JsonResponse::from_value(&json!({ "delayed_events": scheduled(&app, &client).await? }))
+    let (scheduled, failed) = listed(&app, &client).await?;
+    JsonResponse::from_value(&json!({ "delayed_events": scheduled, "io.alphorn.failed": failed }))
 }
 
 async fn show(State(app): State<App>, client: Client, Path(id): Path<String>) -> Result {
-    let events = scheduled(&app, &client).await?;
-    let found = events.iter().find(|event| event["delay_id"] == id.as_str());
+    let (scheduled, failed) = listed(&app, &client).await?;
+    let found = scheduled.iter().chain(&failed).find(|event| event["delay_id"] == id.as_str());
     JsonResponse::from_value(found.ok_or_else(|| Refusal::not_found("delayed event not found"))?)
 }

@@ -98,7 +98,7 @@ impl Priority {
                 KeysFact::BackupKeysStored { .. } => Self::Bulk,
                 _ => Self::Ordinary,
             },
-            Fact::DelayedEvent(DelayedEventFact::Ended { .. })
+            Fact::DelayedEvent(DelayedEventFact::Ended { .. } | DelayedEventFact::ContentExpired { .. })
             | Fact::Recovery(
                 RecoveryFact::SealedKeysRemoved {}
                 | RecoveryFact::RequestWithdrawn {}

@@ -156,10 +156,12 @@ pub const DECLARATIONS: &[Declaration] = &[
     own("recovery.request_withdrawn", Keys),
     own("recovery.request_refused", Keys),
     own("recovery.request_consented", Keys).erases("share"),
-    // The store removes the content of a delayed event when it ends, or when the account is deactivated.
+    // The store removes the content of a delayed event when it ends without an error or expires, or when the account is
+    // deactivated.
     own("delayed_event.scheduled", Activity).shows("room event_type state_key content delay_ms"),
     own("delayed_event.restarted", Activity),
-    own("delayed_event.ended", Activity).shows("sent"),
+    own("delayed_event.ended", Activity).shows("sent error"),
+    own("delayed_event.content_expired", Activity),
     // --- files, aliases and reports
     about("user", "media.reserved", Activity),
     about("user", "media.uploaded", Files)

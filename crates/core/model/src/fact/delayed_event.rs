@@ -31,6 +31,15 @@ pub struct DelayedEvent {
     pub sticky_ms: Option<TimestampMs>,
 }
 
+/// Why a message was not sent although its author wanted it, as a standard error response.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct DelayedEventError {
+    /// The Matrix error code.
+    pub errcode: String,
+    /// The message.
+    pub error: String,
+}
+
 /// A change of a delayed event. The aggregate is the user.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -42,11 +51,19 @@ pub enum DelayedEventFact {
         /// The id of the delayed event.
         id: String,
     },
-    /// The event was sent or cancelled.
+    /// The event was sent or cancelled, or has failed. One that has failed ends once more when it is dismissed.
     Ended {
         /// The id of the delayed event.
         id: String,
         /// Whether it was sent.
         sent: bool,
+        /// Why it has failed. With an error, the event keeps its content for its author.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        error: Option<DelayedEventError>,
+    },
+    /// The content of a failed event has reached the lifetime of its room.
+    ContentExpired {
+        /// The id of the delayed event.
+        id: String,
     },
 }

@@ -271,7 +271,9 @@ const fn of_compliance(fact: &fact::ComplianceFact) -> Affected<'_> {
 const fn of_delayed_event(fact: &fact::DelayedEventFact) -> Affected<'_> {
     use fact::DelayedEventFact as F;
     match fact {
-        F::Ended { .. } | F::Restarted { .. } | F::Scheduled { .. } => Affected::NOTHING,
+        F::ContentExpired { .. } | F::Ended { .. } | F::Restarted { .. } | F::Scheduled { .. } => {
+            Affected::NOTHING
+        }
     }
 }
 

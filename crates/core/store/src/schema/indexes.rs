@@ -103,6 +103,7 @@ CREATE INDEX IF NOT EXISTS sticky_events_by_sender ON sticky_events (sender, exp
 CREATE INDEX IF NOT EXISTS sticky_events_by_expiry ON sticky_events (expires_at, pos);
 CREATE INDEX IF NOT EXISTS delayed_events_by_user ON delayed_events (user, ended_at);
 CREATE INDEX IF NOT EXISTS delayed_events_due ON delayed_events (due, id) WHERE ended_at IS NULL;
+CREATE INDEX IF NOT EXISTS delayed_events_failed ON delayed_events (id) WHERE error IS NOT NULL;
 CREATE INDEX IF NOT EXISTS recovery_requests_open ON recovery_requests (created_at) WHERE open = 1;
 CREATE INDEX IF NOT EXISTS access_keys_by_user ON access_keys (user, created_at);
 CREATE INDEX IF NOT EXISTS accounts_without_password ON accounts (user)

@@ -297,12 +297,12 @@ pub(super) const DERIVED: &[(&str, &str)] = &[
         "recovery_requests",
         "user TEXT PRIMARY KEY, request TEXT NOT NULL, created_at INTEGER NOT NULL, open INTEGER NOT NULL",
     ),
-    // Delayed events. The outcome of those that were sent or cancelled is kept for some time.
+    // Delayed events. The outcome of those that have ended is kept for some time, and with an `error` the event too.
     (
         "delayed_events",
         "id TEXT PRIMARY KEY, user TEXT NOT NULL, device TEXT NOT NULL, txn TEXT, event TEXT NOT NULL, \
          scheduled_at INTEGER NOT NULL, due INTEGER NOT NULL, restarted INTEGER NOT NULL, ended_at INTEGER, \
-         sent INTEGER NOT NULL, pos INTEGER NOT NULL",
+         sent INTEGER NOT NULL, pos INTEGER NOT NULL, error TEXT",
     ),
     ("dehydrated_devices", "user TEXT PRIMARY KEY, device TEXT NOT NULL, data TEXT NOT NULL"),
     (
