@@ -145,3 +145,30 @@ test("a jump to a mention reads nothing that it skips", async () => {
     timeline.markSeen(ids(10, 15));
     expect(told(room)).toBe("$15");
 });
+
+test("what a jump has skipped stays unread when the first of it is deleted", async () => {
+    const room = new FakeRoom();
+    room.fill(31);
+    await room.sync(100, "$9");
+    const timeline = await open(room);
+    await timeline.jumpTo("$27");
+    timeline.markSeen(ids(22, 30));
+
+    room.delete("$10");
+    await room.sync(100);
+    timeline.markSeen(ids(22, 30));
+
+    expect(news(room).total).toBe(20);
+});
+
+test("an earlier edit that nobody decrypts does not keep a correction unread", async () => {
+    const room = new FakeRoom();
+    room.fill(20);
+    room.edit("$2", "2400 IU", { type: "m.room.encrypted" });
+    room.edit("$2", "2500 IU");
+    await room.sync(100, "$20");
+
+    (await open(room)).markSeen(["$2"]);
+
+    expect(news(room).corrected).toEqual([]);
+});

@@ -114,12 +114,15 @@ test("what version 1.2 has indexed is checked once, because it missed deletions 
     const [device, first] = [new Device(), ward()];
     first.delete("$1");
     first.fill(50);
-    device.index.add({ id: "$1", room: ROOM, sender: "@ben:x", at: 2, text: "kowalczyk", kind: "text", edit: 0 });
+    const earlier = { room: ROOM, sender: "@ben:x", at: 2, kind: "text", edit: 0, isUnchecked: true } as const;
+    device.index.add({ ...earlier, id: "$1", text: "kowalczyk" });
+    device.index.add({ ...earlier, id: "$0", text: "withdrawn edit", edit: 5 });
+    device.index.add({ ...earlier, id: "$purged", text: "withdrawn history" });
     device.rooms[ROOM] = { from: null, oldest: 1, newest: first.events.length, complete: true };
 
     await device.open(first);
 
-    expect(device.find("kowalczyk")).toEqual([]);
+    expect([device.find("kowalczyk"), device.find("withdrawn"), device.find("olddose")]).toEqual([[], [], ["$0"]]);
 });
 
 test("it says what it could not load, until it has", async () => {

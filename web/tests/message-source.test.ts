@@ -160,6 +160,32 @@ test("when its edit is deleted, a message shows nothing older than the server's 
     expect(history).toEqual(["locked", "2500 IU"]);
 });
 
+test("it asks again for that form when the server answers again", async () => {
+    const { room, text } = await ward(3);
+    const edit = room.edit("$0", "2500 IU");
+    await room.sync(10);
+
+    room.isOffline = true;
+    room.delete(edit);
+    room.events[0]!.unsigned = {};
+    await room.sync(10);
+    await room.history.fetch("$0").catch(() => undefined);
+    expect(text()).toBe("locked");
+
+    room.isOffline = false;
+    await expect.poll(() => room.sync(10).then(text)).toBe("25000 IU");
+});
+
+test("a message from which the device has removed the text is completed by the server", async () => {
+    const room = new FakeRoom();
+    room.add({ body: "" }, { unsigned: { "io.alphorn.replaced": true } });
+    const syncing = room.sync(10);
+    room.events[0] = { ...room.events[0], content: { msgtype: "m.text", body: "2500 IU" }, unsigned: {} };
+    await syncing;
+
+    await expect.poll(() => shown(room.messageSource.peek(ROOM, "$0"))).toBe("2500 IU");
+});
+
 test("a watched message stays loaded while others are forgotten", async () => {
     const { room, text } = await ward(2_000);
     room.history.held.adopt(room.events.slice(1, 900));

@@ -173,6 +173,11 @@ export function needsServer(event: StoredEvent, changes: RoomChanges): boolean {
     return isReplaced(event) && (!latest || byAge(latest, event) < 0);
 }
 
+/** The device has removed some or all of this event's content. */
+export function isIncomplete(event: StoredEvent): boolean {
+    return event.type === REMOVED || isReplaced(event);
+}
+
 /** `url` is that of the file on the server. */
 export function isFileGone(url: string, { eventId, sender, at, edit }: FileOwner, changes: RoomChanges): boolean {
     if (changes.hasExpired({ origin_server_ts: at }) || changes.isDeleted(eventId)) return true;

@@ -18,6 +18,8 @@ export interface SearchDoc {
     lacks?: "key" | "edit";
     /** It replaces even a form with a later edit, which the server does not have any more. */
     isCurrent?: boolean;
+    /** It may have missed a change. It goes unless it is added again while its room is read. */
+    isUnchecked?: boolean;
     /** The name or the topic of a room, which the server has found. */
     isState?: boolean;
 }
@@ -27,12 +29,12 @@ export interface MessageRef {
     id: string;
 }
 
-/** A `MessageChange` without text. */
+/** A `MessageChange` without text, or the beginning or the end of reading a room again. */
 export type IndexChange =
     | { kind: "edited"; roomId: string; eventId: string; editId: string; sender: string; at: number }
     | { kind: "deleted"; roomId: string; eventId: string }
     | { kind: "expired"; roomId: string; before: number }
-    | { kind: "missed"; roomId: string };
+    | { kind: "missed" | "checking" | "checked"; roomId: string };
 
 export interface SearchQuery {
     words: string;
@@ -138,6 +140,7 @@ export class MessageIndex {
     readonly #removed = new Set<string>();
     readonly #byEdit = new Map<string, SearchDoc>();
     readonly #lacking = new Set<SearchDoc>();
+    readonly #unchecked = new Set<SearchDoc>();
     #changed = new Set<string>();
     #chars = 0;
 
@@ -179,6 +182,8 @@ export class MessageIndex {
         for (const change of changes) {
             if (change.kind === "deleted") this.remove(change.eventId);
             else if (change.kind === "edited") this.#outdate(change);
+            else if (change.kind === "checking") this.#doubtLocked(change.roomId);
+            else if (change.kind === "checked") this.#dropUnchecked(change.roomId);
             else
                 limits.set(
                     change.roomId,
@@ -222,6 +227,16 @@ export class MessageIndex {
         return { hits: found.slice(0, limit), total: found.length };
     }
 
+    /** With their keys, they may turn out to be no messages. */
+    #doubtLocked(room: string): void {
+        for (const doc of [...this.#lacking])
+            if (doc.room === room && doc.lacks === "key") this.#put({ ...doc, isUnchecked: true });
+    }
+
+    #dropUnchecked(room: string): void {
+        for (const doc of [...this.#unchecked]) if (doc.room === room) this.#drop(doc.id);
+    }
+
     #outdate({ roomId, eventId, editId, sender, at }: Extract<IndexChange, { kind: "edited" }>): void {
         const doc = this.get(eventId);
         if (doc?.room !== roomId || doc.sender !== sender || doc.editId === editId || at < doc.edit) return;
@@ -236,6 +251,7 @@ export class MessageIndex {
         this.#changed.add(doc.id);
         if (doc.editId) this.#byEdit.set(doc.editId, doc);
         if (doc.lacks) this.#lacking.add(doc);
+        if (doc.isUnchecked) this.#unchecked.add(doc);
     }
 
     #drop(id: string): void {
@@ -247,6 +263,7 @@ export class MessageIndex {
         this.#changed.add(id);
         this.#byEdit.delete(doc.editId ?? "");
         this.#lacking.delete(doc);
+        this.#unchecked.delete(doc);
         if (doc.text !== "") this.removals += 1;
     }
 
@@ -262,6 +279,7 @@ export class MessageIndex {
 /** A page that was under way can have an older form. One that was asked for because of an edit is current in any case. */
 function replaces(doc: SearchDoc, before: SearchDoc): boolean {
     if (doc.sender !== before.sender) return false;
+    if (before.isUnchecked && !doc.isUnchecked) return true;
     if (doc.isCurrent && before.lacks === "edit") return true;
     if (doc.edit !== before.edit) return doc.edit > before.edit;
 

@@ -1,5 +1,6 @@
 /** What a message says at present: the one rule for edits, deletions, erasures and lifetimes. */
 import type { MatrixEvent, Room } from "matrix-js-sdk";
+import { isIncomplete, REMOVED } from "../../model/remains.ts";
 import type { LockedReason } from "../../model/timeline.ts";
 import { expiredBefore } from "./messageLifetime.ts";
 
@@ -22,9 +23,10 @@ export function presentForm(room: Room, event: MatrixEvent): PresentForm {
     if (isLocked(event)) return { state: "locked", reason: lockedReason(event), edit: null };
 
     const edit = event.replacingEvent();
+    if (awaitsServer(event)) return { state: "locked", reason: "invalid", edit: edit ?? event };
     if (!edit || edit.getSender() !== event.getSender())
         return { state: "readable", content: event.getOriginalContent(), edit: null };
-    if (!isDeleted(edit) && isLocked(edit)) return { state: "locked", reason: lockedReason(edit), edit };
+    if (isLocked(edit)) return { state: "locked", reason: lockedReason(edit), edit };
 
     const content: unknown = edit.getOriginalContent()["m.new_content"];
     const isValid = typeof content === "object" && content !== null && !Array.isArray(content);
@@ -48,6 +50,13 @@ export function hasExpired(room: Room, event: MatrixEvent): boolean {
 /** The server hides some messages without a deletion, by sending them without content. */
 export function isDeleted(event: MatrixEvent): boolean {
     return event.isRedacted() || Object.keys(event.getWireContent()).length === 0;
+}
+
+/** The edit that the message showed was deleted, and only the server knows what it says without that. */
+export function awaitsServer(event: MatrixEvent): boolean {
+    const edit = event.replacingEvent();
+
+    return edit ? isDeleted(edit) : event.getWireType() !== REMOVED && isIncomplete(event.event);
 }
 
 function isLocked(event: MatrixEvent): boolean {

@@ -2,7 +2,8 @@
 import { MatrixEvent, MatrixEventEvent, type IEvent, type Room } from "matrix-js-sdk";
 import { logFailure } from "../../model/failureLog.ts";
 import type { MessageChange } from "../../model/messageChange.ts";
-import { isDeleted } from "../events/presentForm.ts";
+import { isIncomplete } from "../../model/remains.ts";
+import { awaitsServer, isDeleted } from "../events/presentForm.ts";
 import { ReactionIndex } from "../events/reactionIndex.ts";
 import { HeldEvent } from "./heldEvent.ts";
 
@@ -56,13 +57,7 @@ export class HeldEvents {
     /** Takes an event that the server has just sent by itself, with its latest edit. */
     adoptCurrent(raw: Partial<IEvent>): HeldEvent | undefined {
         const known = this.find(raw?.event_id ?? "");
-        const lost = known ? this.editsOf(known.id).filter((edit) => this.#lostEdits.delete(edit)) : [];
-
-        // The device does not store the text that an edit has replaced.
-        if (known && lost.length > 0) {
-            known.event = this.#ownEvent(raw);
-            this.#listenTo(known);
-        }
+        for (const edit of known ? this.editsOf(known.id) : []) this.#lostEdits.delete(edit);
 
         return this.adopt([raw])[0];
     }
@@ -185,6 +180,7 @@ export class HeldEvents {
         const event = existing ?? client.getEventMapper({ decrypt: false })({ ...raw, room_id: roomId });
 
         // The mapper prefers the SDK's copy, which has missed what happened in a gap.
+        if (isIncomplete(event.event) && !isIncomplete(raw)) return this.#ownEvent(raw);
         return hasLostContent(event, raw) ? this.#emptied(raw) : event;
     }
 
@@ -198,10 +194,14 @@ export class HeldEvents {
 
     /** The server's copy has the current summary of a thread, and shows whether the message still exists. */
     #refresh(held: HeldEvent, raw: Partial<IEvent>): void {
-        if (!hasLostContent(held.event, raw))
-            return held.event.setUnsigned({ ...held.event.getUnsigned(), ...raw.unsigned });
+        const isCompleted = isIncomplete(held.event.event) && !isIncomplete(raw) && !isDeleted(held.event);
+        if (!isCompleted && !hasLostContent(held.event, raw)) {
+            // What the device has removed from its own copy says nothing about this one.
+            if (!isIncomplete(raw)) held.event.setUnsigned({ ...held.event.getUnsigned(), ...raw.unsigned });
+            return;
+        }
 
-        held.event = this.#emptied(raw);
+        held.event = isCompleted ? this.#ownEvent(raw) : this.#emptied(raw);
         this.#listenTo(held);
     }
 
@@ -263,7 +263,10 @@ export class HeldEvents {
         if (held.event.isRedacted()) this.reactions.remove(held.id);
         else this.reactions.add(held.event);
 
-        if (!held.event.isState() && !isDeleted(held.event)) this.#applyLatestEdit(held);
+        if (held.event.isState() || isDeleted(held.event)) return;
+
+        this.#applyLatestEdit(held);
+        if (awaitsServer(held.event) && !held.isAttachment) this.listeners.onEditLost(held.id);
     }
 
     #applyLatestEdit(held: HeldEvent): void {
@@ -275,7 +278,6 @@ export class HeldEvents {
         if (shown && isDeleted(shown.event)) {
             this.#shownEdits.delete(held);
             this.#lostEdits.add(shown);
-            this.listeners.onEditLost(held.id);
         }
 
         const latest = edits.findLast((edit) => !isDeleted(edit.event) || this.#lostEdits.has(edit));

@@ -84,8 +84,10 @@ export class Histories {
 
     #onSync(sync: SyncPart): void {
         this.#syncedTo = sync.next;
-        if (!sync.isStored)
-            for (const history of this.#rooms.values()) if (history.hasUnproven) history.forgetUnproven();
+        for (const history of sync.isStored ? [] : this.#rooms.values()) {
+            if (history.hasUnproven) history.forgetUnproven();
+            history.askAgain();
+        }
 
         for (const [roomId, part] of sync.rooms) {
             try {

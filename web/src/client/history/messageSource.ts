@@ -106,7 +106,7 @@ export class MessageSource {
     /** The message as the server has it, without what waits in the outbox. Throws if the server is needed and does not answer. */
     async load(roomId: string, eventId: string): Promise<MessageItem | null> {
         const history = this.histories.of(roomId);
-        if (!history || history.unavailable.has(eventId)) return null;
+        if (!history || (history.unavailable.has(eventId) && !history.held.find(eventId))) return null;
 
         const held =
             history.held.find(eventId) ??

@@ -53,7 +53,7 @@ export class Reading {
         const { unread } = this.unread.of(history);
         const edits = shown
             .map((id) => history.held.editsOf(id).filter((edit) => edit.corrects !== null))
-            .filter((all) => !all.some((edit) => edit.isUndecrypted || this.#awaitsKey(edit)))
+            .filter((all) => !all.slice(-1).some((latest) => latest.isUndecrypted || this.#awaitsKey(latest)))
             .flat();
 
         for (const edit of edits) edit.isSeen = true;

@@ -14,6 +14,7 @@ import { MAIN, type ServerCounts } from "../../model/history/unread.ts";
 import type { MessageChange } from "../../model/messageChange.ts";
 import { isRefusal } from "../failures.ts";
 import type { RoomPart, SyncPart } from "../sdk/syncParts.ts";
+import { awaitsServer } from "../events/presentForm.ts";
 import { isMinor } from "../events/latestEvents.ts";
 import type { HeldEvent } from "./heldEvent.ts";
 import { HeldEvents } from "./heldEvents.ts";
@@ -50,6 +51,8 @@ export class RoomHistory {
     /** The newest event of each page that may lack events, with the token after it. */
     readonly #unproven = new Map<string, string>();
     readonly #requests = new Map<string, Promise<unknown>>();
+    /** The messages whose present form only the server knows, and whether the last request for them has failed. */
+    readonly #doubted = new Map<string, boolean>();
     #sweepAt = LOOSE_MAX;
 
     constructor(
@@ -60,7 +63,7 @@ export class RoomHistory {
     ) {
         this.held = new HeldEvents(room, {
             onChange: () => onChange("events"),
-            onEditLost: (id) => void this.fetch(id).catch(logged("roomHistory")),
+            onEditLost: (id) => void (this.#doubted.has(id) || this.#askAbout(id)),
             report,
         });
         this.receipts = new Receipts(room.myUserId);
@@ -80,6 +83,10 @@ export class RoomHistory {
 
         const wasLive = new Set(this.news.live.events);
         const events = this.held.adopt(raws, true);
+        for (const { id, corrects } of this.unavailable.size > 0 ? events : []) {
+            this.unavailable.delete(id);
+            if (corrects !== null && this.unavailable.has(corrects)) this.#noteUnavailable(corrects);
+        }
         const token = part.timeline?.prev_batch ?? null;
 
         const gapFrom = part.timeline?.limited && !isFirst ? (sync.since ?? sync.next) : null;
@@ -171,6 +178,11 @@ export class RoomHistory {
         this.onChange("events");
     }
 
+    /** Call this when the server has answered a sync. */
+    askAgain(): void {
+        for (const [id, hasFailed] of this.#doubted) if (hasFailed) void this.#askAbout(id);
+    }
+
     /** Forgets all stretches, because the server has omitted events that the person wants to see now. */
     restartAt(token: string): void {
         this.timeline = new Stretches(token);
@@ -192,6 +204,15 @@ export class RoomHistory {
         const targets = [...this.#threads.keys(), ...this.retained.values(), ...related];
         this.held.keepOnly(new Set([...kept, ...targets.flatMap((id) => this.held.find(id) ?? [])]));
         this.#sweepAt = this.held.size + LOOSE_MAX;
+    }
+
+    async #askAbout(id: string): Promise<void> {
+        this.#doubted.set(id, false);
+        await this.fetch(id).catch(logged("roomHistory"));
+
+        const held = this.held.find(id);
+        if (held && awaitsServer(held.event) && !this.unavailable.has(id)) this.#doubted.set(id, true);
+        else this.#doubted.delete(id);
     }
 
     /** They belong to no stretch until the gap is filled, but change their messages at once. */

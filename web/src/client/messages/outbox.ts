@@ -137,6 +137,7 @@ export class SessionOutbox extends Store<readonly PendingEvent[]> {
     follow(change: MessageChange): void {
         const isOutdated = ({ eventId, createdAt }: PendingEvent): boolean => {
             if (change.kind === "expired") return createdAt < change.before;
+            if (change.kind === "edited" && eventId === change.edit.event_id) return true;
             return change.kind === "missed" || eventId === change.eventId;
         };
         const isNeedless = ({ state, content }: PendingEvent): boolean =>

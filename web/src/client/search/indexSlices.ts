@@ -15,7 +15,7 @@ const PROGRESS_SLICE = 0;
 
 interface Slice {
     docs: SearchDoc[];
-    /** Version 1.2 only added slices, and listed what later ones removed. */
+    /** Version 1.2 only added slices, and listed what later ones removed. It missed some deletions. */
     gone?: string[];
     rooms?: Record<string, RoomProgress>;
     prunedBefore?: number;
@@ -94,6 +94,7 @@ export class IndexSlices {
     }
 
     #load(slice: Slice | null): void {
+        for (const doc of slice?.gone ? slice.docs : []) doc.isUnchecked = true;
         for (const doc of slice?.docs ?? []) this.index.add(doc);
         for (const eventId of slice?.gone ?? []) this.index.remove(eventId);
         for (const [room, progress] of Object.entries(slice?.rooms ?? {})) this.rooms.set(room, progress);

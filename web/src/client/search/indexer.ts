@@ -15,6 +15,7 @@ import { DAY_MS } from "../../model/time.ts";
 import type { MessageItem } from "../../model/timeline.ts";
 import type { AlphornClient } from "../client.ts";
 import { expiredBefore } from "../events/messageLifetime.ts";
+import { awaitsServer } from "../events/presentForm.ts";
 import type { RoomHistory } from "../history/roomHistory.ts";
 import { isLargeRoom } from "../sdk/largeRooms.ts";
 import { serverNow } from "../serverTime.ts";
@@ -67,6 +68,8 @@ export class Indexer extends Store<IndexStatus> {
     /** The rooms to read again, because keys have arrived. */
     readonly #unlocked = new Set<string>();
     readonly #wasLocked = new WeakSet<MatrixEvent>();
+    /** The rooms in which earlier pages have lacked keys, and up to when they have read them. */
+    readonly #lockedUpTo = new Map<string, number>();
     #opened: Promise<void> | null = null;
     #flushed: Promise<void> = Promise.resolve();
     #isReloading = false;
@@ -126,6 +129,8 @@ export class Indexer extends Store<IndexStatus> {
         const opened = await this.index.open(await key);
         this.#rooms = opened.rooms ?? {};
         this.#take(opened);
+        for (const roomId of Object.keys(this.#state.locked))
+            this.#lockedUpTo.set(roomId, this.#rooms[roomId]?.newest ?? 0);
 
         let access = keyAccessOf(security.getSnapshot());
         const onSecurity = (): void => {
@@ -154,6 +159,7 @@ export class Indexer extends Store<IndexStatus> {
         if (this.#busy) return;
 
         this.#busy = true;
+        void this.#reloadOutdated();
         const isOpen = await this.#opened?.then(() => true, logged("indexer", false));
         while (this.#wanted !== null && !this.#stopped) {
             const wanted: number = this.#wanted;
@@ -223,14 +229,20 @@ export class Indexer extends Store<IndexStatus> {
 
         // What is in the index can have changed at any time since, so there must be no gap after it.
         const known = before?.isChecked ? before : undefined;
+        const noteCheck = (kind: "checking" | "checked"): Promise<void> => {
+            if (!known) this.parts.indexBacklog.add({ kind, roomId: room.roomId });
+            return this.flush();
+        };
         const limit = Math.max(known?.newest ?? Math.min(until, before?.oldest ?? until), expiredBefore(room));
         let [newest, oldest] = [0, serverNow()];
         let from: string | null = null;
+        await noteCheck("checking");
         do {
             const page: PageSpan = await this.#indexPage(room, from);
             [newest, oldest, from] = [Math.max(newest, page.newest), Math.min(oldest, page.oldest), page.next];
             if (this.#stopped) return undefined;
         } while (from !== null && oldest > limit);
+        await noteCheck("checked");
 
         const progress = known
             ? { ...known, newest: Math.max(newest, known.newest) }
@@ -279,11 +291,20 @@ export class Indexer extends Store<IndexStatus> {
         const edited = event.isRelation("m.replace") && histories.find(roomId, event.getRelation()?.event_id ?? "");
 
         // Scheduled messages are decrypted too, but are in no room yet. Pages are added as a whole.
-        if (histories.find(roomId, event.getId() ?? "") === event || this.#wasLocked.has(event))
-            this.#add(roomId, messageSource.decrypted(edited || event));
+        const eventId = event.getId() ?? "";
+        const isInRoom = histories.find(roomId, eventId) === event || this.#wasLocked.has(event);
+        const item = isInRoom ? messageSource.decrypted(edited || event) : null;
+        this.#add(roomId, item);
 
-        if (event.isDecryptionFailure()) this.#wasLocked.add(event);
-        else if (this.#wasLocked.delete(event)) {
+        if (event.isDecryptionFailure()) return void this.#wasLocked.add(event);
+        if (!this.#wasLocked.delete(event)) return;
+
+        // It has turned out to be no message.
+        if (!item && !event.isRelation()) this.parts.indexBacklog.add({ kind: "deleted", roomId, eventId });
+
+        // The same key may open messages that an earlier page could not read, and that this one has not loaded.
+        if (event.getTs() <= (this.#lockedUpTo.get(roomId) ?? -Infinity)) {
+            this.#lockedUpTo.delete(roomId);
             this.#unlocked.add(roomId);
             this.#readUnlockedSoon();
         }
@@ -322,7 +343,10 @@ export class Indexer extends Store<IndexStatus> {
 
     async #noteInProgress(change: IndexChange): Promise<void> {
         const progress = this.#rooms[change.roomId];
-        if (change.kind === "missed") delete this.#rooms[change.roomId];
+        if (change.kind === "missed") {
+            delete this.#rooms[change.roomId];
+            if (progress && this.parts.histories.of(change.roomId)) void this.readRecent();
+        }
         if (change.kind !== "expired" || !progress || progress.oldest >= change.before) return;
 
         // Once a day is enough to notice a longer lifetime, and saves a write each minute.
@@ -346,6 +370,9 @@ export class Indexer extends Store<IndexStatus> {
 
             try {
                 const item = await this.parts.messageSource.load(room, id);
+                const event = this.parts.histories.find(room, id);
+                if (event && awaitsServer(event)) continue;
+
                 const doc = item && searchDocOf(room, item);
                 if (doc) this.#docs.push({ ...doc, isCurrent: true });
                 else this.parts.indexBacklog.add({ kind: "deleted", roomId: room, eventId: id });

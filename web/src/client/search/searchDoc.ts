@@ -23,5 +23,5 @@ export function searchDocOf(room: string, { eventId, sender, at, edit, content }
 
     const about = { id: eventId, room, sender: sender.id, at, edit: edit?.at ?? 0, editId: edit?.id };
 
-    return { ...about, ...wordsOf(content), lacks: isLocked ? "key" : undefined };
+    return { ...about, ...wordsOf(content), lacks: isLocked && content.reason !== "invalid" ? "key" : undefined };
 }

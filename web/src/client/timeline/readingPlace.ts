@@ -49,6 +49,14 @@ export class ReadingPlace {
         this.top = eventIds[0];
         this.isLineFixed = true;
 
+        // The message at which the mark waits was deleted, or read on another device. The next one takes its place.
+        for (const held of this.#skipped) {
+            if (unread.includes(held)) continue;
+
+            this.#skipped.delete(held);
+            this.#hasJumped = true;
+        }
+
         if (this.#hasJumped && isKnown) {
             const ahead = this.ahead(unread);
             this.skip(ahead.filter((held, index) => index === 0 || (held.mention === held.id && !held.isSeen)));

@@ -226,7 +226,11 @@ export class Timeline extends Store<TimelineView> {
     jumpToFirstUnread(): void {
         this.#place.isLineFixed = false;
         this.#watched = false;
-        this.#position.seekFirstUnread(this.#place.firstSkipped(this.#unread())?.id);
+
+        // With too many unread messages, the first one that is loaded is not the first one.
+        const window = this.#window();
+        const isKnown = window && this.parts.unread.knowledgeOf(window.history, window.scope) === "known";
+        this.#position.seekFirstUnread(isKnown ? this.#place.firstSkipped(this.#unread())?.id : undefined);
         this.#update();
     }
 

@@ -63,7 +63,8 @@ export function useSearch({ words, room, since }: MessageQuery): CurrentResults 
                 const isGone = (hit: SearchHit): boolean =>
                     hit.room === roomId && (kind === "missed" || ("eventId" in change && hit.id === change.eventId));
                 if (kind === "deleted" || kind === "missed") setView((before) => without(before, isGone));
-                if (kind !== "expired") repeat();
+                if (kind === "expired") follow();
+                else repeat();
             }),
             search.indexer.subscribe(() => {
                 if (search.indexer.getSnapshot().version !== version) repeat();

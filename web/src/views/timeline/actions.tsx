@@ -24,6 +24,7 @@ import { savedMessagesOf } from "../../client/messages/savedMessages.ts";
 import type { Timeline } from "../../client/timeline/timeline.ts";
 import { loadWithRetry } from "../../model/loadWithRetry.ts";
 import { formatRoute } from "../../model/route.ts";
+import { plainText } from "../../model/plainText.ts";
 import type { MessageItem } from "../../model/timeline.ts";
 import { toasts } from "../../design/Toasts.tsx";
 import { t } from "../../i18n/i18n.ts";
@@ -46,10 +47,12 @@ export async function copy(text: string): Promise<void> {
     }
 }
 
-function plainText(item: MessageItem): string {
-    const { content } = item;
-    if (content.type === "text" || content.type === "location") return content.body;
-    if ("file" in content) return ("caption" in content && content.caption) || content.file.name;
+function textOf(item: MessageItem | null): string {
+    const content = item?.content;
+    if (content?.type === "text") return plainText(content.body, content.html);
+    if (content?.type === "location") return content.body;
+    if (content && "caption" in content && content.caption) return plainText(content.caption, content.captionHtml);
+    if (content && "file" in content) return content.file.name;
     return "";
 }
 
@@ -59,6 +62,11 @@ export function actionsFor(client: AlphornClient, timeline: Timeline, item: Mess
     const { roomId, threadId } = timeline;
     const rights = client.messages.permissions(roomId, item);
     const id = item.eventId;
+    // The message can change while its menu is open.
+    const presentText = (): string => {
+        const now = id ? client.messageSource.peek(roomId, id) : undefined;
+        return textOf(now === undefined ? item : now);
+    };
     const deleted = item.content.type === "deleted";
     if (id === null || deleted) return [];
     const pinned = client.messages.pinned(roomId).includes(id);
@@ -104,12 +112,12 @@ export function actionsFor(client: AlphornClient, timeline: Timeline, item: Mess
             icon: icon(Pencil),
             run: () => relate("edit"),
         },
-        plainText(item) !== "" && {
+        textOf(item) !== "" && {
             id: "copy",
             label: "timeline.copyText",
             icon: icon(Copy),
             key: "c",
-            run: () => void copy(plainText(item)),
+            run: () => void copy(presentText()),
         },
         { id: "link", label: "timeline.copyLink", icon: icon(Link2), run: () => void copy(messageLink(roomId, id)) },
         !locked &&
@@ -120,11 +128,11 @@ export function actionsFor(client: AlphornClient, timeline: Timeline, item: Mess
                 run: () => overlay.set({ kind: "forward", roomId, threadId, item }),
             },
         incident !== null &&
-            plainText(item) !== "" && {
+            textOf(item) !== "" && {
                 id: "incident",
                 label: "timeline.addToIncident",
                 icon: icon(ClipboardList),
-                run: () => overlay.set({ kind: "incident", roomId, incident, eventId: id, text: plainText(item) }),
+                run: () => overlay.set({ kind: "incident", roomId, incident, eventId: id, text: presentText() }),
             },
         item.edited && {
             id: "versions",
