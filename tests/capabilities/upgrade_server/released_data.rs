@@ -5,10 +5,13 @@
 //! ```sh
 //! ALPHORN_BIN=PROGRAM ALPHORN_RELEASE=NAME cargo test --workspace --test=capabilities released_data::the_data
 //! ```
+//!
+//! Then name the new archive in `PREVIOUS_RELEASE`.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use alphorn_model::release::PUBLISHED_LEVEL;
 use alphorn_tests::alerts::{ALERTS, nurse, officer, plan, raise, recipient, until};
 use alphorn_tests::sites::Sites;
 use alphorn_tests::user::room_path;
@@ -24,9 +27,10 @@ use crate::compact_the_log::random_work::{RandomWork, send_to_devices};
 
 const RELEASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/capabilities/upgrade_server/releases");
 const COMPLIANCE: &str = "/_alphorn/v1/compliance";
+const DAY_MS: u64 = 86_400_000;
 
-/// An upgrade from this feature level or a later one keeps the tables that have not changed.
-const KEPT_TABLES_LEVEL: u64 = 5;
+/// The archive of the latest release. Only an upgrade from that one keeps the tables that have not changed.
+const PREVIOUS_RELEASE: &str = "56395b73.tar.gz";
 
 /// A user, and the paths whose responses are saved.
 type Reads = (User, Vec<String>);
@@ -98,6 +102,32 @@ async fn create_words(anna: &User, remote: &User, room: &str) {
     anna.send_text(room, "La clé de l’armoire").await;
 }
 
+/// Leaves a message that was corrected twice, and two scheduled ones, of which one was cancelled.
+async fn create_changes(anna: &User) -> Reads {
+    let text = |body: &str| json!({ "msgtype": "m.text", "body": body });
+    let room = anna.create_room(json!({})).await;
+    let original = anna.send_text(&room, "Heparin 25000").await;
+    for (index, body) in ["Heparin 250", "Heparin 2500"].into_iter().enumerate() {
+        let mut edit = text(&format!("* {body}"));
+        edit["m.new_content"] = text(body);
+        edit["m.relates_to"] = json!({ "rel_type": "m.replace", "event_id": original });
+        anna.put(&room_path(&room, &format!("send/m.room.message/edit{index}")), edit).await.expect_ok();
+    }
+
+    // The responses of this room are not saved, because they change when the message is due.
+    let other = anna.create_room(json!({})).await;
+    for name in ["waiting", "cancelled"] {
+        let path = room_path(&other, &format!("delayed_event/m.room.message/{name}"));
+        let scheduled =
+            anna.put(&path, json!({ "delay_ms": DAY_MS, "content": text(name) })).await.expect_ok();
+        if name == "cancelled" {
+            let id = scheduled["delay_id"].as_str().unwrap();
+            anna.post(&format!("/_matrix/client/v1/delayed_events/{id}/cancel"), json!({})).await.expect_ok();
+        }
+    }
+    (anna.clone(), vec![room_path(&room, "messages?dir=b&limit=100")])
+}
+
 /// Leaves read marks and keys, an inbox that has overflowed, and a person who was erased.
 async fn create_keys(server: &Server) -> Vec<Reads> {
     let mut work = RandomWork::begin(server, 1).await;
@@ -128,6 +158,7 @@ async fn save_the_data_of(release: &str) {
     let (room, of_hold) = create_hold(&root, &rita, &nurses[0], &remote).await;
     reads.extend(of_hold);
     create_words(&nurses[0], &remote, &room).await;
+    reads.push(create_changes(&nurses[0]).await);
     reads.extend(Box::pin(create_keys(server)).await);
     nurses[0].send_text(&room, "Not yet in the index: l’armoire").await;
     let mut responses = Vec::new();
@@ -223,7 +254,7 @@ async fn the_data_folders_of_two_sites_open_and_the_sites_keep_talking() {
         let level = result_of(&sites[0], "upgrade status").await["feature_level"].as_u64().unwrap();
         assert_eq!(
             sites[0].log_text().contains("rebuilding tables"),
-            level < KEPT_TABLES_LEVEL,
+            level < u64::from(PUBLISHED_LEVEL),
             "{}",
             sites[0].log_tail()
         );
@@ -260,12 +291,13 @@ async fn single_and_continuous_backups_are_restored_and_compacted() {
 
 #[tokio::test]
 async fn an_upgrade_that_fails_halfway_rebuilds_all_tables() {
-    let release = Release::unpack(&Path::new(RELEASES).join("509e36d2.tar.gz"));
+    let release = Release::unpack(&Path::new(RELEASES).join(PREVIOUS_RELEASE));
     let name = format!("server_name = '{}'", Sites::name(0));
     let mut server = Server::builder().standalone().config(&name).prepare().unwrap();
     copy(&release.path(&Sites::name(0)).join("."), &server.data_dir());
-    let fault =
-        "CREATE TRIGGER fault BEFORE DELETE ON search_pending BEGIN SELECT raise(FAIL, 'a fault'); END";
+    // This fails the last step, whichever tables have changed. A rebuild removes the trigger.
+    let fault = "CREATE TRIGGER fault BEFORE INSERT ON meta WHEN new.key = 'tables' \
+                 BEGIN SELECT raise(FAIL, 'a fault'); END";
     rusqlite::Connection::open(server.data_dir().join("alphorn.db")).unwrap().execute_batch(fault).unwrap();
     server.start_again().await;
     assert!(
@@ -277,8 +309,13 @@ async fn an_upgrade_that_fails_halfway_rebuilds_all_tables() {
 }
 
 #[tokio::test]
-async fn what_version_1_1_has_indexed_is_found_as_people_type_it() {
-    let release = Release::unpack(&Path::new(RELEASES).join("509e36d2.tar.gz"));
+async fn what_a_release_has_indexed_is_found_as_people_type_it() {
+    for archive in ["509e36d2.tar.gz", PREVIOUS_RELEASE] {
+        Box::pin(search_in(&Release::unpack(&Path::new(RELEASES).join(archive)))).await;
+    }
+}
+
+async fn search_in(release: &Release) {
     let mut sites = Sites::start(2).await;
     if sites[0].cluster_name().is_some() {
         return alphorn_tests::skip::only_for_single_servers();
@@ -303,7 +340,22 @@ async fn what_version_1_1_has_indexed_is_found_as_people_type_it() {
 
     let found = root.get("/_alphorn/admin/v1/rooms?search=lequipe").await.expect_ok();
     assert_eq!(found["entries"][0]["room_id"], release.saved["room"]);
-    assert!(!sites[0].log_text().contains("rebuilding tables"), "{}", sites[0].log_tail());
+}
+
+#[tokio::test]
+async fn a_message_that_was_corrected_in_version_1_2_is_found_only_in_its_latest_form() {
+    let release = Release::unpack(&Path::new(RELEASES).join("56395b73.tar.gz"));
+    let name = format!("server_name = '{}'", Sites::name(0));
+    let mut server = Server::builder().standalone().config(&name).prepare().unwrap();
+    copy(&release.path(&Sites::name(0)).join("."), &server.data_dir());
+    server.start_again().await;
+
+    for (term, count) in [("25000", 0), ("heparin", 1), ("2500", 1)] {
+        let search = json!({ "search_categories": { "room_events": { "search_term": term } } });
+        let found = release.user(&server, 0).post("/_matrix/client/v3/search", search).await.expect_ok();
+        let results = found["search_categories"]["room_events"]["results"].as_array().unwrap();
+        assert_eq!(results.len(), count, "{term}: {found}");
+    }
 }
 
 #[tokio::test]
