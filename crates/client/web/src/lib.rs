@@ -58,6 +58,7 @@ pub fn router(nodes: Option<watch::Receiver<Vec<String>>>, sites: Vec<String>) -
     }
     router = router.route("/certificate", get(setup_page));
     router = router.route("/_alphorn/v1/clear-browser-data", post(clear_browser_data));
+    router = router.route("/_alphorn/v1/clear-browser-cache", post(clear_browser_cache));
     router.with_state(OtherNodes { nodes: nodes.map(Arc::new), sites: sites.into() })
 }
 
@@ -99,13 +100,22 @@ async fn file(State(other_nodes): State<OtherNodes>, uri: Uri, headers: HeaderMa
 /// Makes the browser delete everything that it stores for this origin. The client calls it after signing out. Only
 /// pages of the same origin are allowed, because otherwise any page could sign users out and delete their keys.
 async fn clear_browser_data(State(other_nodes): State<OtherNodes>, request: Request) -> Response {
+    clear_site_data(r#""cache", "storage""#, &request, &other_nodes)
+}
+
+/// Empties only the HTTP cache, in which the client of version 1.2 has left the files of messages.
+async fn clear_browser_cache(State(other_nodes): State<OtherNodes>, request: Request) -> Response {
+    clear_site_data(r#""cache""#, &request, &other_nodes)
+}
+
+fn clear_site_data(what: &'static str, request: &Request, other_nodes: &OtherNodes) -> Response {
     let is_same_origin = request.headers().get("sec-fetch-site").is_some_and(|from| from == "same-origin");
     if !is_same_origin {
-        return respond(StatusCode::FORBIDDEN, Body::empty(), &other_nodes);
+        return respond(StatusCode::FORBIDDEN, Body::empty(), other_nodes);
     }
-    let mut response = respond(StatusCode::NO_CONTENT, Body::empty(), &other_nodes);
+    let mut response = respond(StatusCode::NO_CONTENT, Body::empty(), other_nodes);
     let headers = response.headers_mut();
-    headers.insert("clear-site-data", HeaderValue::from_static("\"cache\", \"storage\""));
+    headers.insert("clear-site-data", HeaderValue::from_static(what));
     headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
     response
 }

@@ -46,6 +46,13 @@ async fn only_pages_of_the_same_origin_can_clear_browser_data() {
 }
 
 #[tokio::test]
+async fn clearing_the_cache_leaves_the_storage() {
+    let request = Request::post("/_alphorn/v1/clear-browser-cache").header("sec-fetch-site", "same-origin");
+    let response = router(None, Vec::new()).oneshot(request.body(Body::empty()).unwrap()).await.unwrap();
+    assert_eq!(response.headers()["clear-site-data"], r#""cache""#);
+}
+
+#[tokio::test]
 async fn other_paths_are_not_found() {
     assert_eq!(fetch("/nonsense").await.status(), StatusCode::NOT_FOUND);
     assert_eq!(fetch("/assets/../Cargo.toml").await.status(), StatusCode::NOT_FOUND);

@@ -6,11 +6,13 @@ import { personalStorageOf } from "../deviceStorage.ts";
 import type { MessageSource } from "../history/messageSource.ts";
 import type { Media } from "../media/media.ts";
 import type { MessageFiles } from "../media/messageFiles.ts";
+import { baseUrl } from "../network.ts";
 import { cleanPushKeys } from "../notifications/pushKeys.ts";
 import { SyncStore } from "../sdk/syncStore.ts";
 import type { Session } from "../session/session.ts";
 import { StoredValue } from "../storedValue.ts";
 import { Removal } from "./removal.ts";
+import { RetriedWork } from "./retriedWork.ts";
 
 interface Client {
     sdk: MatrixClient;
@@ -45,5 +47,19 @@ export async function startRemoval(client: Client): Promise<Removal> {
         if (membership === "leave" || membership === "ban") removal.add({ kind: "missed", roomId });
     });
 
+    new RetriedWork("removal from the HTTP cache", client.stopped, () => clearHttpCacheOnce(session)).request();
+
     return removal;
+}
+
+/** The client of version 1.2 has left the files of messages there, and only the server can have them removed. */
+async function clearHttpCacheOnce(session: Session): Promise<void> {
+    const isClear = new StoredValue<boolean>(personalStorageOf(session), "http cache is clear");
+    if (session.shared || (await isClear.read())) return;
+
+    if (!session.fresh) {
+        const response = await fetch(`${baseUrl()}/_alphorn/v1/clear-browser-cache`, { method: "POST" });
+        if (!response.ok) throw new Error("the cache was not cleared");
+    }
+    await isClear.write(true);
 }
