@@ -19,10 +19,10 @@ describe("the list of calls", () => {
         expect(unseenCalls(calls, { at: "soon" })).toHaveLength(3);
     });
 
-    it("skips what it does not understand", () => {
+    it("skips what it does not understand", async () => {
         const keepsTheValidOne = (other: unknown): boolean =>
             parseCallList({ calls: [other, entry(1, "made"), entry(2, "forwarded")] }, 3).length === 1;
-        fc.assert(fc.property(fc.jsonValue(), keepsTheValidOne));
+        await fc.assert(fc.property(fc.jsonValue(), keepsTheValidOne));
     });
 });
 

@@ -72,9 +72,11 @@ describe("ringing", () => {
         expect(rings(called, 31_001)).toBe(false);
     });
 
-    it.each(endings)("ends when %s, in whatever order the events arrive", (_name, ending) => {
+    it.each(endings)("ends when %s, in whatever order the events arrive", async (_name, ending) => {
         const all = [...called, ...ending];
-        fc.assert(fc.property(fc.shuffledSubarray(all, { minLength: all.length }), (events) => !rings(events, 5000)));
+        await fc.assert(
+            fc.property(fc.shuffledSubarray(all, { minLength: all.length }), (events) => !rings(events, 5000)),
+        );
     });
 
     it("does not end because somebody else declines", () => {
@@ -87,8 +89,8 @@ describe("ringing", () => {
 });
 
 describe("what others send", () => {
-    it("never throws", () => {
-        fc.assert(
+    it("never throws", async () => {
+        await fc.assert(
             fc.property(
                 fc.dictionary(fc.string(), fc.jsonValue()),
                 fc.constantFrom(CALL_MEMBER, CALL_NOTIFICATION, CALL_DECLINE),

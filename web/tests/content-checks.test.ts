@@ -60,10 +60,10 @@ const numbers: [string, Detector, fc.Arbitrary<string>][] = [
 ];
 
 describe.each(numbers)("%s", (_name, detector, valid) => {
-    test("is found with any separator, in any script, between other text", () => {
+    test("is found with any separator, in any script, between other text", async () => {
         const before = fc.constantFrom("", "Nr. ", "Bed 12, ", "(", "line\n", "scan_", "12;");
         const after = fc.constantFrom("", ".", " 12/27", ".pdf", "\n7", ") today");
-        fc.assert(
+        await fc.assert(
             fc.property(valid, separators, zeros, before, after, (number, separator, zero, start, end) => {
                 const found = find(detector, start + inScript(inGroups(number, separator), zero) + end);
                 expect(found?.replace(/[^A-Z\d]/g, "")).toBe(number);
@@ -72,8 +72,8 @@ describe.each(numbers)("%s", (_name, detector, valid) => {
         );
     });
 
-    test("with one wrong digit is not found", () => {
-        fc.assert(
+    test("with one wrong digit is not found", async () => {
+        await fc.assert(
             fc.property(valid, fc.nat(), fc.integer({ min: 1, max: 9 }), (number, place, step) => {
                 const at = 3 + (place % (number.length - 3));
                 const wrong = number.slice(0, at) + ((Number(number[at]) + step) % 10) + number.slice(at + 1);
@@ -83,8 +83,8 @@ describe.each(numbers)("%s", (_name, detector, valid) => {
         );
     });
 
-    test("is not found within a longer number, or across lines", () => {
-        fc.assert(
+    test("is not found within a longer number, or across lines", async () => {
+        await fc.assert(
             fc.property(valid, (number) => {
                 for (const text of [`${number}0`, `9${number}`, inGroups(number, "\n"), inGroups(number, ", ")])
                     expect(find(detector, text)).toBeNull();
@@ -111,7 +111,7 @@ test("published examples are found", () => {
 
 const findsNumber = (text: string) => [findCardNumber, findIban, findAhvNumber].some((one) => find(one, text) !== null);
 
-test("phone numbers, dates, bar codes and measurements are not found, whatever their digits are", () => {
+test("phone numbers, dates, bar codes and measurements are not found, whatever their digits are", async () => {
     const shapes = [
         "+41 79 ### ## ##",
         "0041 44 ### ## ## / 079 ### ## ##",
@@ -129,7 +129,7 @@ test("phone numbers, dates, bar codes and measurements are not found, whatever t
         "RR 1##/##, 3#.# °C, 4### ml, 5### IE",
         "at ## we go to room 4 now",
     ];
-    fc.assert(
+    await fc.assert(
         fc.property(digits(30), (random) => {
             for (const shape of shapes) {
                 let at = 0;

@@ -79,7 +79,7 @@ const anyCase = fc.record<Case>({
     isWelcomed: answer,
 });
 
-test("whatever the server says, a key moves only on the author's record or the user's own answer", () => {
+test("whatever the server says, a key moves only on the author's record or the user's own answer", async () => {
     const holds = (facts: Case): void => {
         if (!decide(facts).startsWith("pass")) return;
 
@@ -92,7 +92,7 @@ test("whatever the server says, a key moves only on the author's record or the u
             ["keyless-account", "unlisted"].includes(facts.addressee) || (facts.isInviter && facts.sharesHistory),
         ).toBe(true);
     };
-    fc.assert(fc.property(anyCase, holds), { numRuns: 20_000 });
+    await fc.assert(fc.property(anyCase, holds), { numRuns: 20_000 });
 });
 
 test("a request names the first message of each recent day", () => {

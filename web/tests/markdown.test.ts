@@ -147,8 +147,8 @@ const texts = fc.oneof(
     fc.string({ unit: "binary", maxLength: 60 }).map((text) => text.replace(/[\r\0]/g, "")),
 );
 
-test("every character remains visible, except formatting marks", () => {
-    fc.assert(
+test("every character remains visible, except formatting marks", async () => {
+    await fc.assert(
         fc.property(texts, (text) => {
             const [seen, typed] = [signs(shown(text)), signs(text)];
             expect(seen.replace(MARKS, "")).toBe(typed.replace(MARKS, ""));
@@ -161,9 +161,9 @@ test("every character remains visible, except formatting marks", () => {
     );
 });
 
-test("texts without words are never formatted: calculations, comparisons and ranges", () => {
+test("texts without words are never formatted: calculations, comparisons and ranges", async () => {
     const figures = fc.constantFrom(..."*_~>-+.0123456789 \n=/%°", " > ", "- ", "* ", "1. ");
-    fc.assert(
+    await fc.assert(
         fc.property(
             fc.array(figures, { maxLength: 40 }).map((all) => all.join("")),
             (text) => {

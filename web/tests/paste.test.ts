@@ -64,11 +64,11 @@ test("text with tabs is a table, unless they only indent", () => {
     expect(convertClipboard("", "\tone\n\ttwo")).toBeNull();
 });
 
-test("every cell stays in its place", () => {
+test("every cell stays in its place", async () => {
     const cell = fc
         .array(fc.constantFrom("|", "\\", "<<", "^^", "---", "5", "a b", "&", "http://a.test/"), { maxLength: 3 })
         .map((parts) => parts.join(""));
-    fc.assert(
+    await fc.assert(
         fc.property(fc.array(fc.tuple(cell, cell, cell), { minLength: 1, maxLength: 4 }), (rows) => {
             expect(received(rows.map((row) => `<tr><td>${row.map(escapeHtml).join("<td>")}`).join(""))).toEqual(rows);
         }),
@@ -121,12 +121,12 @@ test.each([
     expect(warn).toHaveBeenCalledTimes(count);
 });
 
-test("unknown styles neither join nor split the words of the plain text", () => {
+test("unknown styles neither join nor split the words of the plain text", async () => {
     const piece = fc.tuple(fc.constantFrom("1", "11", "50", "mg", "ß", "0.5"), fc.constantFrom("", " ", "\n"));
     const items = fc.array(fc.array(piece, { minLength: 1 }), { minLength: 1 });
     const words = (text: string | null) => text?.match(/[^\s•-]+/g);
 
-    fc.assert(
+    await fc.assert(
         fc.property(items, (list) => {
             const html = list.map((item) => `<li>${item.map(([text]) => `<span class=a>${text}</span>`).join("")}`);
             const plain = list.map((item) => item.flat().join("")).join("\n");

@@ -14,9 +14,9 @@ test("a report of 42,000 characters is sent completely, split between lines", ()
     expect(parts[0]!.endsWith("\n")).toBe(true);
 });
 
-test("every text arrives completely, in messages that fit, without split characters", () => {
+test("every text arrives completely, in messages that fit, without split characters", async () => {
     const piece = fc.constantFrom("word ", "line\n", "\n\n", "👩🏽‍⚕️", "🏴󠁧󠁢󠁥󠁮󠁧󠁿", "é", "\u0001", '"', "**b** ", "京", "a");
-    fc.assert(
+    await fc.assert(
         fc.property(
             fc.array(piece, { minLength: 1, maxLength: 12 }),
             fc.integer({ min: 1, max: 9000 }),

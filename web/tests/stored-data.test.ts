@@ -144,6 +144,6 @@ test("search index", async () => {
     request({ data: { id: 1, type: "open", key: (await openVault()).sealingKey } });
     request({ data: { id: 2, type: "find", query: { words: "fridge", room: null, since: 0, limit: 5 } } });
     await expect.poll(() => responses.length).toBe(2);
-    expect(responses[0]?.state).toMatchObject({ size: 1, rooms: { [WARD]: { from: "t2", complete: false } } });
+    expect(responses[0]).toMatchObject({ state: { size: 1 }, rooms: { [WARD]: { from: "t2", complete: false } } });
     expect(JSON.stringify(responses[1]?.found)).toContain("The fridge is repaired");
 });

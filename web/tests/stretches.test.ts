@@ -25,8 +25,8 @@ const step = fc.record({
     choice: fc.nat(),
 });
 
-test("in whatever order responses arrive, a stretch has exactly the events between its tokens", () => {
-    fc.assert(
+test("in whatever order responses arrive, a stretch has exactly the events between its tokens", async () => {
+    await fc.assert(
         fc.property(fc.array(step, { maxLength: 120, size: "max" }), (steps) => {
             const stretches = synced(20, 25);
             const responses: (() => void)[] = [];
