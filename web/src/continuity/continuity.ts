@@ -8,7 +8,7 @@ import { type BrowserCache, FileCache } from "./history/fileCache.ts";
 import { History } from "./history/history.ts";
 import { LiveWriter } from "./history/liveWriter.ts";
 import { SyncJournal } from "./history/syncJournal.ts";
-import { offlineFetch } from "./history/offlineFetch.ts";
+import { type MessageStores, offlineFetch } from "./history/offlineFetch.ts";
 import { deleteSessionDatabase, hasFreeSpace, openSessionDatabase, type SessionDatabase } from "./sessionDatabase.ts";
 import { NoticeStore } from "./notice.ts";
 import { type Channel, Outbox } from "./outbox/outbox.ts";
@@ -125,6 +125,8 @@ export class Continuity {
 }
 
 export class SessionContinuity {
+    /** Null on a shared computer. */
+    readonly messageStores: MessageStores | null;
     readonly outbox: Outbox;
     readonly notice: NoticeStore;
     readonly history: History | null;
@@ -167,6 +169,8 @@ export class SessionContinuity {
         this.notice = new NoticeStore(runtime, parent.status, this.outbox);
         this.#files = platform.files && reading ? new FileCache(() => platform.files!.open(fileCacheName(name))) : null;
         this.start = new StartDocument(failover);
+        const { history } = this;
+        this.messageStores = database && history && { history, journal: new SyncJournal(database), files: this.#files };
         this.fetch = this.#createFetch(this.start.fetch);
         this.#scheduleStorageCheck();
     }
@@ -230,16 +234,14 @@ export class SessionContinuity {
     }
 
     #createFetch(failover: Fetch): Fetch {
-        if (!this.#database || !this.history) return failover;
+        if (!this.#database || !this.messageStores) return failover;
         return offlineFetch(
             {
                 runtime: this.#platform.runtime,
                 addresses: this.#parent.addresses,
                 nodeSelector: this.#parent.nodeSelector,
                 responses: new ResponseCache(this.#database),
-                journal: new SyncJournal(this.#database),
-                history: this.history,
-                files: this.#files,
+                ...this.messageStores,
             },
             failover,
         );

@@ -1,7 +1,6 @@
 /** Connects `Removal` to the source of changes, and to the places of a signed-in client. */
 import { type MatrixClient, RoomEvent } from "matrix-js-sdk";
 import type { Continuity } from "../../continuity/continuity.ts";
-import { storesBehind } from "../../continuity/history/offlineFetch.ts";
 import { personalStorageOf } from "../deviceStorage.ts";
 import type { MessageSource } from "../history/messageSource.ts";
 import type { Media } from "../media/media.ts";
@@ -31,7 +30,7 @@ export async function startRemoval(client: Client): Promise<Removal> {
 
     const removal = new Removal(
         {
-            stores: stored && storesBehind(stored.fetch),
+            stores: stored?.messageStores ?? null,
             syncStore: sdk.store instanceof SyncStore ? sdk.store : null,
             inMemory: [client.files, client.media],
             cleanPushKeys: (changes, dropped) => cleanPushKeys(sdk, changes, dropped),

@@ -56,7 +56,8 @@ export class TimelineItems {
         const items: TimelineItem[] = [];
         if (this.#lastItems.size > STABLE_ITEMS_MAX) this.#lastItems.clear();
         for (const held of events) {
-            let item = this.#item(held);
+            // A deleted edit or vote does not say any more what it was.
+            let item = held.isAttachment ? null : this.#item(held);
             if (!item) continue;
 
             const durationMs = durations.get(held.id);

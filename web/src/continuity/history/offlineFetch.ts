@@ -34,13 +34,8 @@ interface ApiRequest {
 /** The stores of a session that hold messages or their files. */
 export type MessageStores = Pick<OfflineDependencies, "history" | "journal" | "files">;
 
-const storesByFetch = new WeakMap<Fetch, MessageStores>();
-
-/** Null for a function that stores nothing, as on a shared computer. */
-export const storesBehind = (fetch: Fetch): MessageStores | null => storesByFetch.get(fetch) ?? null;
-
 export function offlineFetch(parts: OfflineDependencies, next: Fetch): Fetch {
-    const fetch: Fetch = async (input, init: FileRequestInit = {}) => {
+    return async (input, init: FileRequestInit = {}) => {
         const url = new URL(input);
         const base = parts.addresses.baseOf(url);
         if (base === null) return next(input, init);
@@ -55,9 +50,6 @@ export function offlineFetch(parts: OfflineDependencies, next: Fetch): Fetch {
         const key = parts.responses.keyOf(method, path, init.body);
         return key === null ? next(input, init) : cachedRequest(parts, next, asked, key);
     };
-
-    storesByFetch.set(fetch, parts);
-    return fetch;
 }
 
 /** Requests at startup: answered by the server if it responds soon, otherwise with the stored response. */
