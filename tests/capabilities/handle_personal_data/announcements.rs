@@ -1,9 +1,11 @@
 //! Devices learn of each erased event by an ordinary redaction.
 
 use std::collections::BTreeSet;
+use std::process::Command;
 
 use alphorn_tests::alerts::until;
 use alphorn_tests::gateway::Gateway;
+use alphorn_tests::sites::Sites;
 use alphorn_tests::user::room_path;
 use alphorn_tests::{Server, User, segment};
 use serde_json::{Value, json};
@@ -161,5 +163,35 @@ async fn a_large_erasure_is_announced_in_steps_and_continues_after_a_crash() {
     assert_eq!((announced.len(), BTreeSet::from_iter(&announced).len()), (MESSAGES + 5, MESSAGES + 5));
     assert_eq!((&announced[2], &announced[MESSAGES + 3]), (&first, &correction));
     assert_eq!(unread(&bob, &room).await, 1);
+    check_store(&mut server).await;
+}
+
+#[tokio::test]
+async fn an_upgrade_from_version_1_2_announces_its_erasures_and_finds_only_latest_edits() {
+    let name = format!("server_name = '{}'", Sites::name(0));
+    let mut server = Server::builder().standalone().config(&name).prepare().unwrap();
+    let archive =
+        concat!(env!("CARGO_MANIFEST_DIR"), "/capabilities/upgrade_server/releases/56395b73.tar.gz");
+    std::fs::create_dir_all(server.data_dir()).unwrap();
+    let mut tar = Command::new("tar");
+    tar.args(["--no-same-owner", "--strip-components=2", "-xzf", archive, "-C"]).arg(server.data_dir());
+    assert!(tar.arg(format!("./{}", Sites::name(0))).status().unwrap().success());
+
+    server.start_again().await;
+    erasures_complete(&server).await;
+
+    let lea = server.login("lea").await;
+    let rooms = lea.get("/_matrix/client/v3/joined_rooms").await.expect_ok();
+    let events = history(&lea, rooms["joined_rooms"][0].as_str().unwrap()).await;
+    let max = format!("@max:{}", Sites::name(0));
+    let is_his = |event: &&Value| event["sender"] == max && event["type"] != "m.room.redaction";
+    let (his, announced) = (Vec::from_iter(events.iter().filter(is_his)), targets(&events));
+    assert!(!his.is_empty());
+    for event in his {
+        assert!(announced.iter().any(|id| event["event_id"] == *id), "{event}");
+    }
+
+    let nurse = server.login("nurse0").await;
+    assert_eq!((hits(&nurse, "heparin").await.len(), hits(&nurse, "25000").await.len()), (1, 0));
     check_store(&mut server).await;
 }
