@@ -1,6 +1,8 @@
 //! Browsers receive encrypted notifications in Mozilla's protocol. `tests/clients/push` tests Firefox itself, and Web Push
 //! services elsewhere.
 
+mod changes;
+
 use alphorn_tests::{Response, Server, User, phone::Phone};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use http::Method;
@@ -41,17 +43,23 @@ async fn hello(server: &Server, uaid: &Value) -> (Phone, Value) {
 }
 
 /// Receives, acknowledges and decrypts a notification.
-async fn receive(browser: &mut Phone) -> Value {
+async fn acknowledge(browser: &mut Phone) -> Value {
     let update = browser.next().await;
     assert_eq!(update["channelID"], SUBSCRIPTION);
     browser
         .send(json!({"messageType": "ack", "updates": [{"version": update["version"], "code": 100}]}))
         .await;
-    browser.send(json!({})).await;
-    assert_eq!(browser.next().await, json!({}));
     let bytes = URL_SAFE_NO_PAD.decode(update["data"].as_str().unwrap()).unwrap();
     assert!(bytes.len() <= 4_096);
     serde_json::from_slice(&web_push_native::decrypt(bytes, &key(), &AUTH).unwrap()).unwrap()
+}
+
+/// Like [`acknowledge`], and waits until the server has read the acknowledgement.
+async fn receive(browser: &mut Phone) -> Value {
+    let notification = acknowledge(browser).await;
+    browser.send(json!({})).await;
+    assert_eq!(browser.next().await, json!({}));
+    notification
 }
 
 #[tokio::test]

@@ -5,6 +5,7 @@ import json
 import queue
 import secrets
 import subprocess
+import threading
 import time
 from pathlib import Path
 
@@ -21,10 +22,11 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 TIMEOUT_S = 20
 pushes = queue.Queue()
 statuses = []
+is_refusing = threading.Event()
 
 
 def accept(headers, body):
-    status = statuses.pop(0) if statuses else 201
+    status = statuses.pop(0) if statuses else 503 if is_refusing.is_set() else 201
     pushes.put((headers, body))
     return status, ""
 
@@ -103,6 +105,39 @@ def test_web_push(service):
     print("ok 6 - no file contains the secret of the subscription")
 
 
+def test_present_form(service):
+    key, auth = ec.generate_private_key(ec.SECP256R1()), secrets.token_bytes(16)
+
+    def receive():
+        headers, body = pushes.get(timeout=TIMEOUT_S)
+        return headers, json.loads(http_ece.decrypt(body, private_key=key, auth_secret=auth, version="aes128gcm"))
+
+    pushkey = encode(key.public_key().public_bytes(Encoding.X962, PublicFormat.UncompressedPoint))
+    data = {"url": f"https://{service}/subscription", "auth": encode(auth)}
+    bob.set_pusher(pushkey, data, "io.alphorn.webpush", app_id="io.alphorn.web")
+    bob.call("POST", "/_matrix/client/unstable/io.alphorn.webpush/pushers/ack", receive()[1])
+    alice.call("PUT", f"{CLIENT}/rooms/{room}/state/m.room.retention", {"max_lifetime": 3_600_000})
+
+    is_refusing.set()
+    dose = alice.say(room, "25000 IU")
+    first, _ = receive()
+    assert len(first["topic"]) == 32 and 0 < int(first["ttl"]) <= 3_600
+
+    relation = {"rel_type": "m.replace", "event_id": dose}
+    edit = {"msgtype": "m.text", "body": "* 2500 IU", "m.new_content": {"body": "2500 IU"}, "m.relates_to": relation}
+    alice.call("PUT", f"{CLIENT}/rooms/{room}/send/m.room.message/edit", edit)
+    while "io.alphorn.edited_at" not in receive()[1]:
+        pass
+    is_refusing.clear()
+
+    # Only the push of the message itself has `devices`.
+    headers, push = receive()
+    while "devices" not in push:
+        headers, push = receive()
+    assert (headers["topic"], push["event_id"], push["content"]) == (first["topic"], dose, edit)
+    print("ok 7 - a repeated push of the web client has the edited text, a topic and the room's lifetime")
+
+
 with workplace("push") as folder:
     make_certificates(folder, "IP:127.0.0.1")
     authority = Receiver(accept, certificates=folder, headers={"Retry-After": "3"}).url.removeprefix("https://")
@@ -115,3 +150,4 @@ with workplace("push") as folder:
 
     test_ntfy()
     test_web_push(authority)
+    test_present_form(authority)

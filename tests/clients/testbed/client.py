@@ -152,8 +152,8 @@ class Client:
                 self.call("PUT", f"{CLIENT}/profile/{self.user_id}/io.alphorn.{name}", {f"io.alphorn.{name}": value})
         return self
 
-    def set_pusher(self, pushkey, data, kind="http"):
-        names = {"app_id": kind, "app_display_name": "App", "device_display_name": "Phone", "lang": "en"}
+    def set_pusher(self, pushkey, data, kind="http", app_id=None):
+        names = {"app_id": app_id or kind, "app_display_name": "App", "device_display_name": "Phone", "lang": "en"}
         self.call("POST", f"{CLIENT}/pushers/set", {"kind": kind, "pushkey": pushkey, "data": data, **names}, SUCCESSES)
 
     def room(self, **options):

@@ -3,9 +3,11 @@
 
 mod badge;
 mod calls;
+mod change;
 mod content;
 mod duty;
 mod notification;
+mod present_form;
 mod pusher;
 mod quiet_hours;
 mod records;
@@ -15,6 +17,7 @@ mod web_push;
 pub use badge::Badges;
 pub use duty::DutyTeam;
 pub use notification::{Notification, missed_notifications, unread_notifications};
+pub use present_form::refreshed_body;
 pub use pusher::{
     ALERT_TOPIC, ENDPOINT_PATH, Pusher, PusherKind, Subscription, WEB_PUSH, channel_of, is_app_topic,
     topic_of_url,

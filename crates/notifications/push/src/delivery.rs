@@ -15,7 +15,7 @@ use tokio::{
 use crate::{
     AGE_MS_MAX, RETRY_INTERVAL, Settings,
     lanes::{Kind, Lanes},
-    notification::{LogRange, Notification, PusherKey, Transport, is_still_valid, read_again},
+    notification::{LogRange, Notification, PusherKey, Transport, is_still_valid, present_body, read_again},
     queues::{Entry, Failure, Queues, Step},
     request,
     unconfirmed::BatchRef,
@@ -146,7 +146,9 @@ impl Sender {
         if !is_still_valid(&self.engine, self.settings.alerts, notification).await {
             return Ok(());
         }
-        let send = || request::send(&self.engine, &self.egress, notification);
+        let present =
+            Notification { body: present_body(&self.engine, notification).await, ..notification.clone() };
+        let send = || request::send(&self.engine, &self.egress, &present);
         let result = self.lanes.run(&notification.url, kind, send).await;
         match &result {
             Ok(()) => statistics.count_success(gateway),

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use alphorn_engine::{
     Engine, ReadError,
-    push::{self, Pusher, PusherKind, WebPushKeys, unread_notifications},
+    push::{self, Pusher, PusherKind, WebPushKeys, refreshed_body, unread_notifications},
 };
 use alphorn_host::premises::ServiceKind;
 use alphorn_model::{Position, Refusal, TimestampMs, text::shorten};
@@ -54,6 +54,10 @@ pub(crate) struct Notification {
     pub(crate) gateway: String,
     pub(crate) body: String,
     pub(crate) event_id: Option<String>,
+    /// The topic by which a Web Push service replaces it.
+    pub(crate) topic: Option<String>,
+    /// The end of its message's lifetime.
+    pub(crate) expires_at: Option<TimestampMs>,
     /// Whether it only updates the number of unread rooms.
     pub(crate) is_count: bool,
     pub(crate) is_urgent: bool,
@@ -84,6 +88,8 @@ impl Notification {
             is_count: found.event_id.is_none() && found.unread.is_some(),
             is_urgent: found.is_urgent(),
             is_priority: found.is_priority,
+            topic: found.topic(),
+            expires_at: found.expires_at(),
             event_id: found.event_id,
             transport,
         }
@@ -151,6 +157,18 @@ pub(crate) async fn is_still_valid(
     });
     // If the store cannot be read, a redundant notification is better than none.
     is_valid.await.unwrap_or(true)
+}
+
+/// Returns the body that is sent. The message may have been edited while the notification waited.
+pub(crate) async fn present_body(engine: &Engine, notification: &Notification) -> String {
+    if matches!(notification.transport, Transport::Gateway) {
+        return notification.body.clone();
+    }
+    let (inner, user, body) = (engine.clone(), notification.key.user.clone(), notification.body.clone());
+    let refreshed = engine.read(move |reader| refreshed_body(&inner, reader, &user, &body)).await;
+
+    // If the store cannot be read, the push of the edit corrects this one.
+    refreshed.ok().flatten().unwrap_or_else(|| notification.body.clone())
 }
 
 /// Returns true if an event belongs to the rehearsal of an outage, and the gateway needs the Internet.

@@ -19,7 +19,7 @@ use crate::{
 };
 
 /// How long a Web Push service keeps a message for a device that is offline, in seconds (MSC4174).
-const WEB_PUSH_TTL_S: u32 = 172_800;
+const WEB_PUSH_TTL_S: u64 = 172_800;
 
 /// The longest `Retry-After` that is followed.
 const WAIT_MAX: Duration = Duration::from_secs(3_600);
@@ -28,18 +28,24 @@ const ERROR_CHARS_MAX: usize = 200;
 
 /// Specification: Push Gateway API; RFC 8030, section 5.
 fn build(engine: &Engine, notification: &Notification) -> Option<Request<Bytes>> {
-    let request = Request::post(&notification.url);
+    let mut request = Request::post(&notification.url);
     let Transport::WebPush(keys) = &notification.transport else {
         return request
             .header(header::CONTENT_TYPE, "application/json")
             .body(notification.body.clone().into())
             .ok();
     };
+
+    if let Some(topic) = &notification.topic {
+        request = request.header("topic", topic);
+    }
+    let lifetime_s =
+        notification.expires_at.map_or(u64::MAX, |end| end.saturating_sub(engine.now_ms()) / 1_000);
     request
         .header(header::AUTHORIZATION, vapid_authorization(engine, &notification.url)?)
         .header(header::CONTENT_ENCODING, "aes128gcm")
         .header(header::CONTENT_TYPE, "application/octet-stream")
-        .header("ttl", WEB_PUSH_TTL_S)
+        .header("ttl", WEB_PUSH_TTL_S.min(lifetime_s))
         .header("urgency", if notification.is_urgent { "high" } else { "normal" })
         .body(Bytes::from(keys.as_ref()?.encrypt(&notification.body)?))
         .ok()

@@ -7,10 +7,12 @@ use alphorn_store::{Membership, Reader, RoomRow, StoredEvent};
 use serde_json::{Map, Value, json};
 
 use super::{
+    change::{Change, is_update},
     content::content,
     duty::DutyTeam,
+    present_form::write_present_form,
     pusher::{Pusher, PusherKind},
-    quiet_hours::is_quiet,
+    quiet_hours::{is_quiet, was_quiet},
     timed_mute::muted_until,
     web_push::{ACTIVATION_MS_MAX, PLAINTEXT_BYTES_MAX, activation_token},
 };
@@ -21,6 +23,9 @@ use crate::{
 
 /// The field that marks priority messages. Clients repeat it outside the encryption.
 const PRIORITY: &str = "io.alphorn.priority";
+
+/// The field that tells the web client to make no sound.
+pub(super) const SILENT: &str = "io.alphorn.silent";
 
 /// After a gap, this many recently active rooms are examined, and this many events in each.
 const MISSED_ROOMS_MAX: usize = 100;
@@ -55,15 +60,7 @@ impl Notification {
         if self.pusher.kind != PusherKind::WebPush {
             return json!({ "notification": self.fields }).to_string();
         }
-        let mut fields = self.fields.clone();
-        for optional in ["content", "room_alias", "room_name", "sender_display_name", "devices"] {
-            let body = fields.to_string();
-            if body.len() <= PLAINTEXT_BYTES_MAX {
-                return body;
-            }
-            fields.as_object_mut().and_then(|fields| fields.remove(optional));
-        }
-        fields.to_string()
+        web_push_body(self.fields.clone())
     }
 
     /// Returns true if the device should be woken at once.
@@ -71,6 +68,26 @@ impl Notification {
     pub fn is_urgent(&self) -> bool {
         self.fields["prio"] != "low"
     }
+}
+
+/// Returns the JSON of a Web Push message, without the fields that do not fit.
+pub(super) fn web_push_body(mut fields: Value) -> String {
+    for optional in ["content", "room_alias", "room_name", "sender_display_name", "devices"] {
+        let body = fields.to_string();
+        if body.len() <= PLAINTEXT_BYTES_MAX {
+            return body;
+        }
+        fields.as_object_mut().and_then(|fields| fields.remove(optional));
+    }
+    fields.to_string()
+}
+
+/// The time for which it is decided whether a message notifies, with the position of the message or of an edit of it.
+#[derive(Clone, Copy)]
+pub(super) enum Moment {
+    Now(Position),
+    /// When that event arrived.
+    Arrival(Position),
 }
 
 /// Why an event may override quiet hours.
@@ -153,15 +170,17 @@ impl<'a> Candidate<'a> {
             return self.for_alert_topic(pusher);
         }
         if last.as_ref().is_none_or(|(user, _)| *user != pusher.user) {
-            *last = Some((pusher.user.clone(), self.verdict(&pusher.user)?));
+            *last =
+                Some((pusher.user.clone(), self.verdict(&pusher.user, Moment::Now(self.event.position))?));
         }
         let Some((_, Some(verdict))) = last else { return Ok(None) };
         let mut device = pusher.gateway_device(self.reader)?;
         device["tweaks"] = verdict.tweaks.clone().into();
-        let mut fields = match pusher.accepts_content() {
-            true => content(&View::new(self.reader, &pusher.user, "", 0), &verdict.event)?,
-            false => json!({}),
-        };
+        let view = View::new(self.reader, &pusher.user, "", 0);
+        let mut fields = if pusher.accepts_content() { content(&view, &verdict.event)? } else { json!({}) };
+        if pusher.follows_changes() {
+            write_present_form(self.engine, self.reader, &view, &verdict.event, &mut fields)?;
+        }
         fields["event_id"] = self.event.event_id.as_str().into();
         // An older name of the same field, which some push gateways still use.
         fields["id"] = self.event.event_id.as_str().into();
@@ -171,7 +190,7 @@ impl<'a> Candidate<'a> {
         if verdict.is_priority && pusher.kind == PusherKind::WebPush {
             fields[PRIORITY] = "urgent".into();
             if self.is_silent() {
-                fields["io.alphorn.silent"] = true.into();
+                fields[SILENT] = true.into();
             }
         }
         let mut unread = None;
@@ -210,7 +229,7 @@ impl<'a> Candidate<'a> {
     }
 
     /// Applies a user's push rules, quiet hours and timed mute; `None` if the user is not notified.
-    fn verdict(&self, user: &str) -> Result<Option<Verdict>, ReadError> {
+    pub(super) fn verdict(&self, user: &str, moment: Moment) -> Result<Option<Verdict>, ReadError> {
         let Self { engine, reader, room, event, .. } = *self;
         let is_routine =
             |team: &DutyTeam| self.target() == Some(user) && team.has_brought_in(user, &self.head.sender);
@@ -235,10 +254,15 @@ impl<'a> Candidate<'a> {
                 engine.unread().accepts_priority(reader, &user, room, event, mark == Mark::Everybody)?
             }
         };
-        if !is_priority && (!outcome.notify || is_quiet(reader, user.as_str(), engine.now_ms())?) {
+        let (Moment::Now(position) | Moment::Arrival(position)) = moment;
+        let is_quiet_time = || match moment {
+            Moment::Now(_) => is_quiet(reader, user.as_str(), engine.now_ms()),
+            Moment::Arrival(_) => was_quiet(reader, user.as_str(), position),
+        };
+        if !is_priority && (!outcome.notify || is_quiet_time()?) {
             return Ok(None);
         }
-        if self.mark != Some(Mark::Alert) && self.is_muted(user.as_str())? {
+        if self.mark != Some(Mark::Alert) && self.is_muted(user.as_str(), position)? {
             return Ok(None);
         }
         let mut tweaks = Map::new();
@@ -261,17 +285,17 @@ impl<'a> Candidate<'a> {
         Ok(Some(Verdict { user, event: visible_event, tweaks, is_urgent, is_priority }))
     }
 
-    /// Returns true if the event arrived before a timed mute ended. It stays silent for a phone that connects afterwards.
-    fn is_muted(&self, user: &str) -> Result<bool, ReadError> {
+    /// Returns true if an event arrived before a timed mute ended. It stays silent for a phone that connects afterwards.
+    pub(super) fn is_muted(&self, user: &str, position: Position) -> Result<bool, ReadError> {
         let until = muted_until(self.reader, user, &self.room.room_id)?;
         if until == 0 {
             return Ok(false);
         }
-        Ok(self.reader.record(self.event.position.seq())?.is_some_and(|record| record.time < until))
+        Ok(self.reader.record(position.seq())?.is_some_and(|record| record.time < until))
     }
 
     /// Returns true for an urgent alert that must make no sound, such as a lockdown.
-    fn is_silent(&self) -> bool {
+    pub(super) fn is_silent(&self) -> bool {
         let says_so = |event: Value| event["content"]["io.alphorn.alert"]["silent"] == true;
         self.mark == Some(Mark::Alert) && serde_json::from_str(self.event.pdu.get()).is_ok_and(says_so)
     }
@@ -300,14 +324,20 @@ pub(super) fn activation(
     }))
 }
 
-/// Returns the notification of one pusher for an event.
+/// Returns the notification for an event that a pusher has missed. It has received nothing after `after`.
 fn event_notification(
     engine: &Engine,
     reader: &Reader<'_>,
     pusher: &Arc<Pusher>,
     room: &RoomRow,
     event: &StoredEvent,
+    after: Position,
 ) -> Result<Option<Notification>, ReadError> {
+    if pusher.follows_changes()
+        && let Some(change) = Change::of(engine, reader, room, event, Position(after.0.saturating_add(1)))?
+    {
+        return change.notification(Arc::clone(pusher));
+    }
     Candidate::new(engine, reader, room, event)?.notification(Arc::clone(pusher), &mut None)
 }
 
@@ -360,21 +390,36 @@ pub fn unread_notifications(
         let count = if is_joined { MISSED_EVENTS_MAX } else { 0 };
         let is_invited = !is_joined && listed.position > after && listed.position <= end;
         let invite = is_invited.then(|| reader.event_at(listed.position).transpose());
-        let count_max = missed.len().saturating_add(per_room_max);
+        let (start, mut update) = (missed.len(), None);
         for event in reader.timeline_backwards(room.nid, after, end, count)?.chain(invite.flatten()) {
             let event = event?;
             reader.check_time()?;
-            let Some(found) = event_notification(engine, reader, pusher, &room, &event)? else { continue };
+            let Some(found) = event_notification(engine, reader, pusher, &room, &event, after)? else {
+                continue;
+            };
             if is_alert_topic {
                 missed.push(found);
                 continue;
             }
             let has_read =
                 is_joined && engine.unread().has_read(reader, &user, &room, listed.since, &event)?;
-            missed.extend((!has_read).then_some(found));
-            if has_read || missed.len() >= count_max {
+            if has_read {
                 break;
             }
+
+            // A message and its edits result in one notification.
+            if is_update(&found) {
+                update.get_or_insert(found);
+            } else if missed.iter().skip(start).all(|other: &Notification| other.event_id != found.event_id) {
+                missed.push(found);
+            }
+            if missed.len() - start >= per_room_max {
+                break;
+            }
+        }
+        // Any other notification replaces the one that the device shows.
+        if missed.len() == start {
+            missed.extend(update);
         }
     }
     missed.retain(|found| found.time_ms >= oldest);

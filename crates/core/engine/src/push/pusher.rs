@@ -20,6 +20,9 @@ pub const ENDPOINT_PATH: &str = "/_alphorn/v1/push/endpoint/";
 
 const ENDPOINT_PURPOSE: &str = "push endpoint";
 
+/// The application id of the web client.
+const WEB_CLIENT: &str = "io.alphorn.web";
+
 /// How a pusher is notified.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 pub enum PusherKind {
@@ -126,6 +129,12 @@ impl Pusher {
     pub(super) fn accepts_content(&self) -> bool {
         let is_readable_topic = self.kind == PusherKind::Http && self.channel.is_some();
         !is_readable_topic && self.data.get("format").is_none_or(|format| format != "event_id_only")
+    }
+
+    /// The notifications of the web client follow edits and deletions. Other apps get what the specification says.
+    #[must_use]
+    pub fn follows_changes(&self) -> bool {
+        self.kind == PusherKind::WebPush && self.app_id == WEB_CLIENT && self.accepts_content()
     }
 
     /// Returns the `device` object of a notification.

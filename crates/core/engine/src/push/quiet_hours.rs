@@ -1,11 +1,13 @@
 //! Quiet hours, from the account data `io.alphorn.quiet_hours`.
 
-use alphorn_model::TimestampMs;
+use alphorn_model::{Position, TimestampMs};
 use alphorn_store::Reader;
 use jiff::{Timestamp, tz::TimeZone};
 use serde::Deserialize;
 
 use crate::ReadError;
+
+const QUIET_HOURS: &str = "io.alphorn.quiet_hours";
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
@@ -25,9 +27,17 @@ struct QuietHours {
 /// # Errors
 /// If the store fails.
 pub fn is_quiet(reader: &Reader<'_>, user: &str, now_ms: TimestampMs) -> Result<bool, ReadError> {
-    let stored = reader.account_datum(user, "", "io.alphorn.quiet_hours")?;
+    let stored = reader.account_datum(user, "", QUIET_HOURS)?;
     let hours = stored.and_then(|stored| serde_json::from_str::<QuietHours>(stored.get()).ok());
     Ok(hours.is_some_and(|hours| hours.until > now_ms || hours.is_daily_pause(now_ms) == Some(true)))
+}
+
+/// Returns true if it is known that a user had quiet hours when an event arrived. Earlier settings are not known.
+pub(super) fn was_quiet(reader: &Reader<'_>, user: &str, position: Position) -> Result<bool, ReadError> {
+    if reader.account_datum_seq(user, "", QUIET_HOURS)? > position.seq() {
+        return Ok(false);
+    }
+    reader.record(position.seq())?.map_or(Ok(false), |record| is_quiet(reader, user, record.time))
 }
 
 impl QuietHours {

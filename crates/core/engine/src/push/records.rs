@@ -11,6 +11,7 @@ use alphorn_store::{PushRoute, Reader, StoredEvent};
 use super::{
     badge::Badges,
     calls,
+    change::Change,
     notification::{Candidate, Notification, activation},
     pusher::Pusher,
 };
@@ -78,10 +79,10 @@ fn may_concern_pushers(reader: &Reader<'_>, route: PushRoute, record: &Record) -
     })
 }
 
-/// Returns an event if it can cause notifications.
-fn new_event(reader: &Reader<'_>, fact: &EventFact) -> Result<Option<StoredEvent>, ReadError> {
+/// Returns an event that can cause notifications, and whether it is news. If not, it can only change an earlier message.
+fn new_event(reader: &Reader<'_>, fact: &EventFact) -> Result<Option<(StoredEvent, bool)>, ReadError> {
     let event = match fact.placement {
-        Placement::Timeline | Placement::Early => reader.event(fact.event_id.as_str())?,
+        Placement::Timeline | Placement::Early | Placement::Missed => reader.event(fact.event_id.as_str())?,
         Placement::Unverified => reader.graph_event(fact.event_id.as_str())?.map(|found| found.event),
         _ => None,
     };
@@ -92,7 +93,7 @@ fn new_event(reader: &Reader<'_>, fact: &EventFact) -> Result<Option<StoredEvent
         }
         _ => false,
     };
-    Ok((!is_superseded).then_some(event))
+    Ok(Some((event, !is_superseded && fact.placement != Placement::Missed)))
 }
 
 /// Returns the notifications of a record for the pushers that `badges` belongs to and `is_wanted` selects.
@@ -111,14 +112,23 @@ pub fn record_notifications(
     for fact in &record.facts {
         match (fact, &record.aggregate) {
             (Fact::Room(RoomFact::Event(event)), _) => {
-                let Some(event) = new_event(reader, event)? else { continue };
+                let Some((event, is_news)) = new_event(reader, event)? else { continue };
                 let Some(room) = reader.room_by_nid(event.room)? else { continue };
+                let change = Change::of(engine, reader, &room, &event, event.position)?;
+                if !is_news && change.is_none() {
+                    continue;
+                }
+
                 let candidate = Candidate::new(engine, reader, &room, &event)?;
                 // The rows are ordered by user, so the rules of each user are evaluated once.
                 let pushers = reader.pushers_of_room(badges.route(), room.nid, candidate.target())?;
                 let mut last = None;
                 for pusher in pushers.into_iter().filter_map(Pusher::parse).filter(is_wanted) {
-                    notifications.extend(candidate.notification(Arc::new(pusher), &mut last)?);
+                    notifications.extend(match &change {
+                        Some(change) if pusher.follows_changes() => change.notification(Arc::new(pusher))?,
+                        _ if is_news => candidate.notification(Arc::new(pusher), &mut last)?,
+                        _ => None,
+                    });
                 }
             }
             (Fact::Account(AccountFact::PusherSet { .. }), Aggregate::User(user)) => {

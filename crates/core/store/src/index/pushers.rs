@@ -52,6 +52,19 @@ impl Reader<'_> {
         Ok(self.cached_one(key, Kind::Pushers.of_server(), query)?.is_some())
     }
 
+    /// Returns at most `limit` positions of a room's timeline in `(after, before)`, oldest first. They
+    /// include the edits of deleted messages, which may have been pushed.
+    pub fn pushed_positions(
+        &self,
+        room: i64,
+        after: Position,
+        before: Position,
+        limit: usize,
+    ) -> Result<Vec<Position>> {
+        let sql = "SELECT pos FROM timeline WHERE room = ?1 AND pos > ?2 AND pos < ?3 ORDER BY pos LIMIT ?4";
+        self.all(sql, (room, after.0, before.0, limit), |row| Ok(Position(row.get(0)?)))
+    }
+
     /// Returns true if a member of a room has a pusher of this route.
     pub fn room_has_pushers(&self, route: PushRoute, room: i64) -> Result<bool> {
         let markers = [Kind::Pushers.of_server(), Kind::State.of_room(room)];

@@ -17,6 +17,8 @@ fn notification(user: usize, position: i64, is_urgent: bool) -> Notification {
         gateway: String::new(),
         body: String::new(),
         event_id: None,
+        topic: None,
+        expires_at: None,
         is_count: false,
         is_urgent,
         is_priority: false,

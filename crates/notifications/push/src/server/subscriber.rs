@@ -182,11 +182,13 @@ impl Subscriber {
             }
         }
         let alerts = self.server.alerts.lookup();
+        let last = self.request.since.and_then(|id| id.position(self.server.engine()));
+        let received = last.filter(|last| last.0 - 1 == self.position.0).unwrap_or(self.position);
         let mut reads = Vec::new();
         for (user, channels) in accounts {
             let (engine, name) = (self.server.engine().clone(), user.to_owned());
             let channels: Vec<_> = channels.into_iter().map(str::to_owned).collect();
-            let (after, limit) = (self.position, self.request.missed_max);
+            let (after, limit) = ((self.position, received), self.request.missed_max);
             let read = self.server.engine().read(move |reader| {
                 Ok((
                     missed_messages(&engine, alerts, reader, &name, &channels, after, limit)?,
@@ -267,13 +269,16 @@ pub(crate) fn pushers_of(reader: &Reader<'_>, channels: &[String]) -> Result<Vec
 
 /// Returns what the pushers of one account have missed. Messages in the alert room are the last to be left out for
 /// `limit`, and other priority messages come next.
+///
+/// `received` follows `after` if the device has the message at that position. Other apps may have missed theirs for the same
+/// event. The web client is alone in its channel, and what it shows decides which changes it has to learn.
 fn missed_messages(
     engine: &Engine,
     alerts: &'static dyn AlertLookup,
     reader: &Reader<'_>,
     user: &str,
     channels: &[String],
-    after: Position,
+    (after, received): (Position, Position),
     limit: usize,
 ) -> Result<Vec<(Position, Arc<Message>)>, ReadError> {
     let alert_room = alerts.room(reader, user)?.map(|nid| reader.room_by_nid(nid)).transpose()?.flatten();
@@ -282,6 +287,7 @@ fn missed_messages(
     pushers.sort_by_key(|pusher| Reverse((pusher.kind == PusherKind::AlertTopic, pusher.position)));
     let mut messages = Vec::new();
     for pusher in pushers.into_iter().take(MISSED_PUSHERS_MAX) {
+        let after = if pusher.follows_changes() { received } else { after };
         let mut missed = missed_notifications(
             engine,
             reader,
