@@ -6,11 +6,11 @@ import { rmSync } from "node:fs";
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { isDeepStrictEqual, parseArgs } from "node:util";
-import { Cluster, Node } from "../cluster.mjs";
-import { Server, until } from "../harness.mjs";
+import { until } from "../harness.mjs";
 import { bundle } from "../simulation/bundle.mjs";
 import { generator } from "../simulation/plan.mjs";
 import { MAIN } from "./observer.mjs";
+import { singleServer, threeNodes } from "./site.mjs";
 import { Ward } from "./ward.mjs";
 
 const ABSENCES = ["close", "sleep", "crash", "stay", "new device", "node", "sleep", "close"];
@@ -29,35 +29,6 @@ const { values: options } = parseArgs({
         web: { type: "string", default: fileURLToPath(new URL("../../", import.meta.url)) },
     },
 });
-
-async function singleServer() {
-    const server = await Server.start();
-    const node = Object.assign(new Node(), { direct: server.api });
-
-    return {
-        url: server.api,
-        api: (...request) => node.api(...request),
-        person: (name) => Cluster.prototype.person.call({ nodes: [node] }, name),
-        failNode: () => server.kill().then(() => server.up()),
-        repairNode: async () => {},
-        stop: () => server.stop(),
-    };
-}
-
-/** Devices begin with the first node, which fails. The observer uses the last one. */
-async function threeNodes() {
-    const cluster = await Cluster.start();
-    const [first, , last] = cluster.nodes;
-
-    return {
-        url: first.direct,
-        api: (...request) => last.api(...request),
-        person: (name) => cluster.person(name),
-        failNode: async () => first.kill(),
-        repairNode: () => first.up(),
-        stop: () => cluster.stop(),
-    };
-}
 
 class Trial {
     faults = [];

@@ -95,19 +95,24 @@ export class Ward {
         if (!message) return;
 
         const text = `${message.text}+`;
-        const edit = await this.#send(room, "m.room.message", {
-            msgtype: "m.text",
-            body: `* ${text}`,
-            "m.mentions": {},
-            "m.new_content": { msgtype: "m.text", body: text, "m.mentions": this.#mentionsIf(message.mentions) },
-            "m.relates_to": { rel_type: "m.replace", event_id: message.id },
-        });
+        const edit = await this.replace(room, message, text);
 
         if (this.random() >= UNDONE_EDIT_SHARE) return void Object.assign(message, { text });
 
         // A deleted edit has lost its relation, so it looks like any deleted message.
         await this.#send(room, "m.room.redaction", { redacts: edit });
         room.add({ id: edit, scope: MAIN, isDeleted: true });
+    }
+
+    /** Returns the id of the edit. */
+    replace(room, message, text) {
+        return this.#send(room, "m.room.message", {
+            msgtype: "m.text",
+            body: `* ${text}`,
+            "m.mentions": {},
+            "m.new_content": { msgtype: "m.text", body: text, "m.mentions": this.#mentionsIf(message.mentions) },
+            "m.relates_to": { rel_type: "m.replace", event_id: message.id },
+        });
     }
 
     async remove(room) {
