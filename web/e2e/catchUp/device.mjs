@@ -95,7 +95,7 @@ serve({
     rooms: () => client.rooms.getSnapshot(),
 
     mentions() {
-        const list = web.mentionsOf(client.histories, client.unread);
+        const list = web.mentionsOf(client);
         const stop = list.subscribe(() => {});
         const { entries } = list.getSnapshot();
         stop();
