@@ -6,6 +6,7 @@ mod calls;
 mod change;
 mod content;
 mod duty;
+mod missed;
 mod notification;
 mod present_form;
 mod pusher;
@@ -16,7 +17,8 @@ mod web_push;
 
 pub use badge::Badges;
 pub use duty::DutyTeam;
-pub use notification::{Notification, missed_notifications, unread_notifications};
+pub use missed::{missed_notifications, unread_notifications};
+pub use notification::Notification;
 pub use present_form::refreshed_body;
 pub use pusher::{
     ALERT_TOPIC, ENDPOINT_PATH, Pusher, PusherKind, Subscription, WEB_PUSH, channel_of, is_app_topic,

@@ -4,6 +4,7 @@
 pub(crate) mod access_keys;
 pub mod account_data;
 pub mod accounts;
+pub(crate) mod announcements;
 pub mod appservices;
 pub mod archive;
 pub mod audit;

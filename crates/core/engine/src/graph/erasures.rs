@@ -3,19 +3,15 @@
 
 use std::collections::HashMap;
 
-use alphorn_domain::{
-    Pdu,
-    decide::{ErasedEvent, FormerMembership, announce_erasure},
-};
+use alphorn_domain::decide::{ErasedEvent, FormerMembership, announce_erasure};
 use alphorn_model::{EventId, Fact, Position, Refusal, UserId, fact::RoomFact};
 use alphorn_store::Membership;
-use serde_json::{Map, Value};
 
 use super::{
     handle::GraphHandle,
     room_graph::{RoomGraph, inconsistent},
 };
-use crate::{ReadError, view::EventHead};
+use crate::ReadError;
 
 const MEMBER: &str = "m.room.member";
 
@@ -93,27 +89,4 @@ fn membership_after(
 
     let is_member = state.iter().any(|event| event.membership() == Some(Membership::Join.as_str()));
     Ok(is_member.then_some(FormerMembership { previous, state }))
-}
-
-/// Returns true for a redaction that is shown although its sender has left. It can carry no message, and removes only an event
-/// of its sender that is still there. So a banned user gains nothing by it.
-pub(super) fn withdraws_own_event(graph: &RoomGraph<'_>, event: &Pdu) -> Result<bool, ReadError> {
-    let is_redaction = event.type_str() == "m.room.redaction" && event.state_key.is_none();
-    let Some(target) = event.redacts.as_ref().filter(|_| is_redaction) else { return Ok(false) };
-
-    let is_empty = |content: Map<String, Value>| {
-        content.iter().all(|(key, value)| key == "redacts" && value == target.as_str())
-    };
-    if !serde_json::from_str(event.content.get()).is_ok_and(is_empty) {
-        return Ok(false);
-    }
-
-    let Some(target) = graph.reader.redactable_event(target.as_str())? else { return Ok(false) };
-    let head = EventHead::parse(&target)?;
-    // Who has left must not change the settings of the room.
-    let is_personal = head.state_key.as_deref().is_none_or(|key| key.contains(event.sender.as_str()));
-    Ok(target.room == graph.row.nid
-        && target.redacted_by.is_none()
-        && head.sender == event.sender.as_str()
-        && is_personal)
 }

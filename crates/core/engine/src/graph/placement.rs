@@ -16,14 +16,14 @@ use alphorn_model::{
     EventId, Fact, OwnedEventId,
     fact::{EventFact, GraphDetails, Placement, RoomFact, StateBefore, StateChange, Transaction},
 };
+use serde_json::{Map, Value};
 
 use super::{
     arrival::{Arrival, ReportedState, Verdict, event_fact, new_event, received},
-    erasures::withdraws_own_event,
     room_graph::{RoomGraph, State, inconsistent},
     state::{change_of, to_list},
 };
-use crate::ReadError;
+use crate::{ReadError, view::EventHead};
 
 /// Most forward extremities that one server can add to a room. Each makes state resolution slower.
 const EXTREMITIES_PER_SERVER_MAX: usize = 40;
@@ -365,4 +365,27 @@ impl<'a> Placer<'a> {
         resolved.apply(&self.graph.resolve(first, others)?);
         self.graph.difference(&self.current, &resolved)
     }
+}
+
+/// Returns true for a redaction that is shown although its sender has left. It can carry no message, and removes only an event
+/// of its sender that is still there. So a banned user gains nothing by it.
+fn withdraws_own_event(graph: &RoomGraph<'_>, event: &Pdu) -> Result<bool, ReadError> {
+    let is_redaction = event.type_str() == "m.room.redaction" && event.state_key.is_none();
+    let Some(target) = event.redacts.as_ref().filter(|_| is_redaction) else { return Ok(false) };
+
+    let is_empty = |content: Map<String, Value>| {
+        content.iter().all(|(key, value)| key == "redacts" && value == target.as_str())
+    };
+    if !serde_json::from_str(event.content.get()).is_ok_and(is_empty) {
+        return Ok(false);
+    }
+
+    let Some(target) = graph.reader.redactable_event(target.as_str())? else { return Ok(false) };
+    let head = EventHead::parse(&target)?;
+    // Who has left must not change the settings of the room.
+    let is_personal = head.state_key.as_deref().is_none_or(|key| key.contains(event.sender.as_str()));
+    Ok(target.room == graph.row.nid
+        && target.redacted_by.is_none()
+        && head.sender == event.sender.as_str()
+        && is_personal)
 }

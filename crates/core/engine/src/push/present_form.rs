@@ -1,20 +1,17 @@
 //! What a notification of the web client says about its message beyond the specification, so that it shows the present
 //! text, and only for as long as the room does (`docs/decisions/0176`).
 
-use alphorn_model::TimestampMs;
 use alphorn_store::Reader;
-use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use serde_json::Value;
-use sha2::{Digest as _, Sha256};
 
-use super::notification::{Notification, web_push_body};
+use super::web_push::web_push_body;
 use crate::{
     Engine, ReadError,
     view::{EventHead, View, VisibleEvent},
 };
 
 /// The `origin_server_ts` of the message.
-const AT: &str = "io.alphorn.at";
+pub(super) const AT: &str = "io.alphorn.at";
 
 /// When the server has read the message. Of two pushes for one message, the later one counts.
 const AS_OF: &str = "io.alphorn.as_of";
@@ -23,13 +20,10 @@ const AS_OF: &str = "io.alphorn.as_of";
 const EDITED_AT: &str = "io.alphorn.edited_at";
 
 /// The end of the message's lifetime.
-const EXPIRES_AT: &str = "io.alphorn.expires_at";
+pub(super) const EXPIRES_AT: &str = "io.alphorn.expires_at";
 
 /// Says that the message is deleted or erased. Nothing is said about it then, not even its sender.
 const DELETED: &str = "io.alphorn.deleted";
-
-/// These are 32 characters, the most that a topic can have.
-const TOPIC_BYTES: usize = 24;
 
 /// Brings the fields of a notification to the present form of its message.
 pub(super) fn write_present_form(
@@ -90,22 +84,4 @@ pub fn refreshed_body(
 
     write_present_form(engine, reader, &view, &message, &mut fields)?;
     Ok(Some(web_push_body(fields)))
-}
-
-impl Notification {
-    /// Returns the topic by which a push service replaces an undelivered push for the same message (RFC 8030, section
-    /// 5.4). It differs for each device. A priority message has none, because its correction does not ring like it.
-    #[must_use]
-    pub fn topic(&self) -> Option<String> {
-        let id =
-            self.fields["event_id"].as_str().filter(|_| self.fields[AT].is_number() && !self.is_priority)?;
-        let hash = Sha256::digest(format!("{} {id}", self.pusher.pushkey));
-        Some(URL_SAFE_NO_PAD.encode(hash.get(..TOPIC_BYTES)?))
-    }
-
-    /// Returns the time after which it must not be delivered any more.
-    #[must_use]
-    pub fn expires_at(&self) -> Option<TimestampMs> {
-        self.fields[EXPIRES_AT].as_u64()
-    }
 }

@@ -2,7 +2,7 @@
 
 use alphorn_model::TimestampMs;
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
-use serde_json::json;
+use serde_json::{Value, json};
 use web_push_native::{
     Auth,
     p256::{
@@ -21,7 +21,7 @@ pub const ACTIVATION_MS_MAX: TimestampMs = 5 * 60_000;
 pub const AUTH_PURPOSE: &str = "web push auth";
 
 /// The longest text whose encrypted form has at most 4,096 bytes, which all push services accept.
-pub(super) const PLAINTEXT_BYTES_MAX: usize = 3_993;
+const PLAINTEXT_BYTES_MAX: usize = 3_993;
 
 const HOUR_S: u64 = 3_600;
 
@@ -113,4 +113,16 @@ pub fn vapid_authorization(engine: &Engine, url: &str) -> Option<String> {
         URL_SAFE_NO_PAD.encode(signature.to_bytes()),
         encode_public_key(key)
     ))
+}
+
+/// Returns the JSON of a Web Push message, without the fields that do not fit.
+pub(super) fn web_push_body(mut fields: Value) -> String {
+    for optional in ["content", "room_alias", "room_name", "sender_display_name", "devices"] {
+        let body = fields.to_string();
+        if body.len() <= PLAINTEXT_BYTES_MAX {
+            return body;
+        }
+        fields.as_object_mut().and_then(|fields| fields.remove(optional));
+    }
+    fields.to_string()
 }

@@ -1,6 +1,5 @@
 //! Which facts are about which person, according to the [data map](alphorn_model::data_map), and the state of erasures.
 
-pub(crate) mod announcements;
 mod erase;
 pub(crate) mod pending;
 

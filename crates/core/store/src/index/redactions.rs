@@ -4,9 +4,7 @@
 use alphorn_model::{Position, fact::EventFact};
 
 use super::{
-    Write, media,
-    privacy::announcements,
-    relations, retention,
+    Write, announcements, media, relations, retention,
     room_servers::server_of,
     search, sticky_events,
     timeline::{Head, REDACTED, WITHHELD, mark},

@@ -13,9 +13,7 @@ mod lifetimes;
 
 pub use self::lifetimes::Lifetimes;
 use super::{
-    Write, classes, holds, media,
-    privacy::announcements,
-    relations, search, sticky_events,
+    Write, announcements, classes, holds, media, relations, search, sticky_events,
     timeline::{WITHDRAWN, mark},
 };
 use crate::{Reader, Result, StoreError, body::BodyFormat, markers::Kind, query_cache::QueryKey};

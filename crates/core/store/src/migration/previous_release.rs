@@ -6,7 +6,7 @@ use rusqlite::Connection;
 
 use crate::{
     Origin, Reader, Result, StoreError, Write,
-    index::{privacy::announcements, search},
+    index::{announcements, search},
     progress::Reporter,
 };
 

@@ -12,11 +12,11 @@ use alphorn_model::{
 };
 use serde_json::Value;
 
-use super::{ENTRIES, KeepRules, PersonEntry, announcements, entry};
+use super::{ENTRIES, KeepRules, PersonEntry, entry};
 use crate::{
     Result,
     index::{
-        Write, accounts, media, relations, retention, search, self_destructs, sticky_events,
+        Write, accounts, announcements, media, relations, retention, search, self_destructs, sticky_events,
         timeline::{REDACTED, WITHHELD},
         to_device,
     },
