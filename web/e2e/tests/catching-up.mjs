@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { say, signIn } from "../harness.mjs";
 import { FIELD, inspect } from "../writing.mjs";
-import { expect } from "../signs.mjs";
+import { expect, settled } from "../signs.mjs";
+import { act } from "./messages.mjs";
 
 const ENCRYPTION = { type: "m.room.encryption", content: { algorithm: "m.megolm.v1.aes-sha2" } };
 const PHONE = { width: 390, height: 800, hasTouch: true, isMobile: true };
@@ -94,6 +95,82 @@ export const tests = {
         await inspect(phone, "catch-up-mentions");
         await phone.locator(".rrow.mention", { hasText: "heparin" }).tap();
         await expect(message(phone, "heparin")).toBeInViewport();
+    },
+
+    "a nurse returns, is led to the correction of a dose, and finds the old one nowhere": async (world) => {
+        const { server, browser } = world;
+        const { anna, ben, asAnna, room, send, fill } = await ward(world);
+        const id = await room("Ward 4B", { initial_state: [ENCRYPTION] });
+        const [phone, desk] = [await browser.visit(server, PHONE), await browser.visit(server)];
+        await signIn(phone, anna);
+        await signIn(desk, ben);
+
+        const chat = row(phone, "Ward 4B");
+        const unread = chat.getByLabel(/unread|correct/i);
+        const order = (page) => page.locator("article.msg:not(:has(.quote))", { hasText: "heparin" });
+        const hasNoOldDose = async () => {
+            await settled(server, phone);
+            assert.doesNotMatch(await phone.content(), /25000 IU/);
+        };
+        const search = async (words) => {
+            await phone.goto(`${server.url}/chats/search`);
+            await phone.fill(".search-field input", words);
+        };
+
+        // She reads the dose, which is also pinned, quoted and in her index.
+        await row(desk, "Ward 4B").click();
+        await say(desk, "Bed 7: heparin 25000 IU");
+        await expect(order(desk)).toHaveAttribute("data-event");
+        await act(desk, "heparin", "Pin");
+        await act(desk, "heparin", "Reply");
+        await say(desk, "Please give it at eight.");
+        await search("heparin");
+        await phone.locator(".result", { hasText: "25000 IU" }).tap();
+        await expect(order(phone)).toContainText("25000 IU");
+        await expect(phone.locator(".quote")).toContainText("25000 IU");
+        await expect(message(desk, "at eight").getByLabel(/^Read/)).toBeVisible();
+        await phone.goto("about:blank");
+
+        await order(desk).hover();
+        await order(desk).getByRole("button", { name: "More" }).click();
+        await desk.getByRole("menuitem", { name: "Edit" }).click();
+        await expect(desk.locator(FIELD)).toHaveValue(/25000 IU/);
+        const edited = desk.waitForResponse(/\/send\/m\.room\.encrypted\//);
+        await say(desk, "Bed 7: heparin 2500 IU");
+        await edited;
+        await fill(id, 60, 8);
+
+        await phone.goto(server.url);
+        await expect(chat).toContainText("Bed 67 is fine.");
+        await expect(unread.first()).toBeVisible();
+        await hasNoOldDose();
+
+        await chat.tap();
+        const correction = phone.getByRole("button", { name: /correct/i });
+        await expect(correction).toBeVisible();
+        await inspect(phone, "catch-up-correction");
+        await correction.tap();
+        await expect(order(phone)).toContainText("2500 IU");
+        await expect(order(phone)).toBeInViewport();
+        await expect(correction).toBeHidden();
+        await expect(phone.locator(".quote")).toContainText("2500 IU");
+        await hasNoOldDose();
+
+        await phone.getByRole("button", { name: "Details" }).tap();
+        await phone.locator('a[href$="/pinned"]').tap();
+        await expect(phone.locator(".pinned-row")).toContainText("2500 IU");
+        await hasNoOldDose();
+
+        await search("heparin");
+        await expect(phone.locator(".result")).toHaveText([/heparin 2500 IU/]);
+        await phone.fill(".search-field input", "25000");
+        await expect(phone.getByText("No results")).toBeVisible();
+
+        // When she has read the other messages in another app, the chat is read.
+        await asAnna("POST", `/rooms/${id}/receipt/m.read/${await send(id, "Good morning.")}`, {});
+        await phone.goto(server.url);
+        await expect(chat).toContainText("Good morning.");
+        await expect(unread).toHaveCount(0);
     },
 
     "a burst does not scroll messages out of sight, and only what was shown is read": async (world) => {
