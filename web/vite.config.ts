@@ -8,6 +8,7 @@ import { manual } from "./build/manual.ts";
 import { pageKeys } from "./build/pageKeys.ts";
 import { quietSdk } from "./build/quietSdk.ts";
 import { serviceWorker } from "./build/serviceWorker.ts";
+import { unusedMethods } from "./build/unusedMethods.ts";
 
 /** The server for `npm run dev` and `npm run preview`. */
 const server = process.env.ALPHORN_URL ?? "http://127.0.0.1:8008";
@@ -41,7 +42,7 @@ const treeshake = { moduleSideEffects: [{ test: /node_modules\/matrix-js-sdk\//,
 const TEST_LIMIT_MS = 300_000;
 
 const common = (): UserConfig & { test: unknown } => ({
-    plugins: [leftOut(), quietSdk(), liteRtLoader(), manual(), react()],
+    plugins: [leftOut(), quietSdk(), unusedMethods(), liteRtLoader(), manual(), react()],
     server: { proxy },
     preview: { proxy, headers: { "Content-Security-Policy": policy, "X-Content-Type-Options": "nosniff" } },
     worker: { format: "es", plugins: () => [liteRtLoader()], rolldownOptions: { treeshake } },

@@ -1,6 +1,6 @@
 /**
- * Excludes parts of the SDK that this client does not use: calls and their keys, discovery, sliding sync, and file trees. The SDK imports them in
- * any case.
+ * Excludes parts of the SDK that this client does not use: calls and their keys, discovery, sliding sync, threads, polls, and file
+ * trees. The SDK imports them in any case.
  */
 import { readFileSync } from "node:fs";
 import type { Plugin } from "vite";
@@ -27,6 +27,7 @@ const INSTEAD: Record<string, string> = {
     "models/invites-ignorer.js": "export class IgnoredInvites {}",
     // The client applies the lifetimes of messages itself.
     "models/room-retention.js": "",
+    "models/poll.js": 'export const PollEvent = { New: "Poll.new" };\nexport const isPollEvent = () => false;',
     "sliding-sync.js": "",
     "sliding-sync-sdk.js": "",
     "models/MSC3089TreeSpace.js": "",
@@ -42,6 +43,20 @@ const EMPTY = "\0left-out";
  */
 const RE2 = "\0re2js";
 const NATIVE_RE2 = 'export const RE2JS = { CASE_INSENSITIVE: "i", compile: (text, flags) => new RegExp(text, flags) };';
+/** The SDK needs this library for its model of polls, which the client does not use, and for two classes that it has itself. */
+const EVENTS_SDK = "\0matrix-events-sdk";
+const WITHOUT_POLLS = `
+    export { NamespacedValue, UnstableValue } from "matrix-js-sdk/lib/NamespacedValue.js";
+    export const M_POLL_START = { matches: () => false };
+    export const ExtensibleEvents = { parse: () => undefined };`;
+/** Without `threadSupport`, the SDK creates no thread. It needs the rest of that file. */
+const THREAD_FILE = "models/thread.js";
+const THREAD_CLASS = /^export class Thread extends[\s\S]*?^\}$/m;
+const WITHOUT_THREADS = `export class Thread {
+    static setServerSideSupport() {}
+    static setServerSideListSupport() {}
+    static setServerSideFwdPaginationSupport() {}
+}`;
 const EXPORTED = /^export (?:default )?(?:async )?(?:class|function\*?|const|let|var) (\w+)/gm;
 const LISTED = /^export \{([^}]*)\}/gm;
 
@@ -65,13 +80,17 @@ export function leftOut(): Plugin {
         apply: "build",
         resolveId(source, importer) {
             if (source === "re2js") return RE2;
+            if (source === "matrix-events-sdk") return EVENTS_SDK;
             return importer?.endsWith(LIBOLM) ? EMPTY : null;
         },
         load(id) {
             if (id === EMPTY) return "";
             if (id === RE2) return NATIVE_RE2;
+            if (id === EVENTS_SDK) return WITHOUT_POLLS;
             const path = id.replaceAll("\\", "/").split("?")[0]!;
             const at = path.lastIndexOf(LIB);
+            if (path.endsWith(LIB + THREAD_FILE))
+                return readFileSync(path, "utf8").replace(THREAD_CLASS, WITHOUT_THREADS);
             const instead = at < 0 ? undefined : INSTEAD[path.slice(at + LIB.length)];
             if (instead === undefined) return null;
             const own = new Set(exportsOf(instead));

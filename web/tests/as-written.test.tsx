@@ -24,6 +24,10 @@ vi.stubGlobal("matchMedia", () => ({ matches: false, addEventListener: vi.fn(), 
 
 beforeAll(() => language.use("en"));
 
+vi.mock("../src/client/messages/polls.ts", () => ({
+    pollsOf: (client: { votes: unknown }) => ({ votes: () => client.votes }),
+}));
+
 const HEBREW = "מינון";
 
 const CROSSED_OUT = [
@@ -162,7 +166,7 @@ test.each([true, false])("before one's own vote, a poll shows counts if its resu
     const raw = pollContent("Transfer?", ["Yes"], isOpen, 1, () => "yes");
     const view = new WritableStore({ counts: new Map([["yes", 2]]), people: 2, mine: [], ended: false });
     const votes = Object.assign(view, { poll: pollOf(raw), mayVote: true });
-    const { page } = await render(<PollCard raw={raw} item={item} />, { polls: { votes: () => votes } });
+    const { page } = await render(<PollCard raw={raw} item={item} />, { votes });
 
     expect(page.textContent.includes("2 votes")).toBe(isOpen);
 });

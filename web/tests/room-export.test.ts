@@ -2,10 +2,9 @@
 import { Direction } from "matrix-js-sdk";
 import { beforeAll, expect, test, vi } from "vitest";
 import type { AlphornClient } from "../src/client/client.ts";
-import { Polls } from "../src/client/messages/polls.ts";
 import { buildPersonFile } from "../src/client/privacy/personFile.ts";
 import { fetchFilePage } from "../src/client/privacy/privacy.ts";
-import { readRoom, type ExportOptions } from "../src/client/rooms/exportRoom.ts";
+import { readRoom, type ExportOptions } from "../src/client/exports/exportRoom.ts";
 import { language } from "../src/i18n/i18n.ts";
 import { localpart } from "../src/model/names.ts";
 import { endEvent, pollContent, pollOf, voteEvent } from "../src/model/poll.ts";
@@ -65,7 +64,7 @@ function clientOf(room: FakeRoom): AlphornClient {
         session: { userId: ME },
         messageSource: room.messageSource,
         messages: { nameOf: (_: string, id: string) => localpart(id) },
-        polls: new Polls(room.client, { getSnapshot: () => [] } as never),
+        outbox: { getSnapshot: () => [] },
     };
     return parts as AlphornClient;
 }

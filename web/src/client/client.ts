@@ -14,7 +14,6 @@ import { Drafts } from "./messages/drafts.ts";
 import { eventSender } from "./messages/sendEvent.ts";
 import { followLifetimes, restoreLifetimes } from "./compliance/lifetimes.ts";
 import { Messages } from "./messages/messages.ts";
-import { Polls } from "./messages/polls.ts";
 import { MessageFiles } from "./media/messageFiles.ts";
 import { stopSyncOnKeyStoreFailure } from "./sdk/keyPersistence.ts";
 import { refillKeysInBatches } from "./sdk/oneTimeKeys.ts";
@@ -86,7 +85,6 @@ export class AlphornClient {
     readonly actions: RoomActions;
     keyring!: Keyring;
     messages!: Messages;
-    polls!: Polls;
     removal!: Removal;
     readonly me: OwnProfileStore;
     readonly profileLanguage = new ProfileLanguage((name, value) => this.account.setProfileField(name, value));
@@ -294,7 +292,6 @@ export class AlphornClient {
             this.histories,
             this.messageSource,
         );
-        this.polls = new Polls(this.sdk, this.outbox);
         this.#watchEchoes();
         this.sdk.on(sdk.HttpApiEvent.SessionLoggedOut, (error) => this.#onEnded(error?.data?.soft_logout === true));
         this.sdk.on(sdk.ClientEvent.Sync, (state, _before, data) => {

@@ -184,3 +184,14 @@ export class Polls {
         return found;
     }
 }
+
+const instances = new WeakMap<object, Polls>();
+
+/** Polls are loaded on demand, so the client does not create this. */
+export function pollsOf(client: { sdk: MatrixClient; outbox: SessionOutbox }): Polls {
+    const polls = instances.get(client) ?? new Polls(client.sdk, client.outbox);
+
+    instances.set(client, polls);
+
+    return polls;
+}

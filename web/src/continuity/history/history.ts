@@ -15,7 +15,6 @@ import type { Event, EventRow, SegmentRow, SessionDatabase, TokenRow } from "../
 import { logged } from "../../model/failureLog.ts";
 import { KnownChanges } from "../../model/knownChanges.ts";
 import { remainsOf, type RoomChanges } from "../../model/remains.ts";
-import { cleanSomeEarlierRows } from "./earlierRows.ts";
 import {
     cleanFamilies,
     deleteSegment,
@@ -185,12 +184,14 @@ export class History {
 
     /** Indexes and cleans the rows that version 1.2 has written. It continues where an earlier page has stopped. */
     async cleanEarlierRows(): Promise<void> {
-        while (await this.#database.get("progress", "events"))
+        while (await this.#database.get("progress", "events")) {
+            const { cleanSomeEarlierRows } = await import("./earlierRows.ts");
             await this.#enqueue(async (transaction) => {
                 const growth = await cleanSomeEarlierRows(transaction, this.changes, REMOVAL_BATCH);
                 if (this.#bytes !== null) this.#bytes += growth;
                 this.#oldest.clear();
             });
+        }
     }
 
     /** The stored bytes. */

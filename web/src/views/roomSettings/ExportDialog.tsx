@@ -1,7 +1,7 @@
 /** Exports a room page by page, with progress. The export can be cancelled. */
 import { useRef, useState } from "react";
 import { serverNow } from "../../client/serverTime.ts";
-import { readRoom } from "../../client/rooms/exportRoom.ts";
+import { readRoom } from "../../client/exports/exportRoom.ts";
 import { exportFileName, exportJson } from "../../model/roomExport.ts";
 import { DAY_MS, listTime } from "../../model/time.ts";
 import { Button } from "../../design/Button.tsx";

@@ -1,5 +1,5 @@
 /** A message with avatar, time and delivery status. */
-import { memo, useRef, useState, type KeyboardEvent, type PointerEvent } from "react";
+import { memo, Suspense, useRef, useState, type KeyboardEvent, type PointerEvent } from "react";
 import { archive, isArchiveAccount } from "../../client/compliance/status.ts";
 import type { Timeline } from "../../client/timeline/timeline.ts";
 import { isAlertService, isHook } from "../../model/names.ts";
@@ -27,7 +27,9 @@ import { ThreadLine } from "./ThreadLine.tsx";
 import { useSwipeToReply } from "./useSwipeToReply.ts";
 import { SiteTag } from "../sites/SiteTag.tsx";
 import { UrgencyMark } from "./UrgencyMark.tsx";
-import { WrittenPlace } from "./WrittenPlace.tsx";
+import { lazy } from "../lazy.tsx";
+
+const WrittenPlace = lazy(() => import("./WrittenPlace.tsx"));
 
 interface Props {
     item: MessageItem;
@@ -202,7 +204,11 @@ export const Message = memo(function Message({ item, first, last, timeline, hit 
                 )}
                 {item.edited && <span className="xs dim"> {t("timeline.edited")}</span>}
                 {item.arrivedAt && <LateArrival sentAt={item.at} arrivedAt={item.arrivedAt} />}
-                {item.marks && <WrittenPlace item={item} timeline={timeline} />}
+                {item.marks && (
+                    <Suspense fallback={null}>
+                        <WrittenPlace item={item} timeline={timeline} />
+                    </Suspense>
+                )}
                 {item.encrypted && item.eventId && <MessageShield roomId={timeline.roomId} eventId={item.eventId} />}
                 {item.bypassesEncryption && !isArchiveNotice && <UnencryptedShield />}
                 <Reactions item={item} timeline={timeline} />

@@ -1,7 +1,7 @@
 /** A poll with its results. */
 import { ChartBarBig } from "lucide-react";
 import { useMemo } from "react";
-import type { PollVotes } from "../../client/messages/polls.ts";
+import { pollsOf, type PollVotes } from "../../client/messages/polls.ts";
 import type { MessageItem } from "../../model/timeline.ts";
 import { Button } from "../../design/Button.tsx";
 import { useStore } from "../../design/useStore.ts";
@@ -15,7 +15,7 @@ export default function PollCard({ raw, item }: { raw: Record<string, unknown>; 
     const client = useClient();
     const roomId = useRoomId();
     const votes = useMemo(
-        () => client.polls.votes(roomId, item.eventId ?? `~${item.txnId}`, item.sender.id, raw),
+        () => pollsOf(client).votes(roomId, item.eventId ?? `~${item.txnId}`, item.sender.id, raw),
         [client, roomId, item.eventId, item.txnId, item.sender.id, raw],
     );
     return votes ? (

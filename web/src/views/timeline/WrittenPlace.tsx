@@ -13,7 +13,7 @@ interface Props {
     timeline: Timeline;
 }
 
-export function WrittenPlace({ item, timeline }: Props) {
+export default function WrittenPlace({ item, timeline }: Props) {
     const t = useTranslation();
     const language = useLanguage();
     if (!item.marks || item.content.type === "deleted") return null;

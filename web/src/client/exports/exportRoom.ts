@@ -1,6 +1,7 @@
 /** Reads the items of a room's timelines for an export. */
 import { logged } from "../../model/failureLog.ts";
 import type { Tally } from "../../model/poll.ts";
+import { pollsOf } from "../messages/polls.ts";
 import type { ExportedRoom } from "../../model/roomExport.ts";
 import type { MessageItem, StateEventItem, TimelineItem } from "../../model/timeline.ts";
 import type { AlphornClient } from "../client.ts";
@@ -122,7 +123,7 @@ async function countVotes(client: AlphornClient, roomId: string, messages: Messa
         if (content.type !== "poll" || !eventId) continue;
         signal.throwIfAborted();
 
-        const votes = client.polls.votes(roomId, eventId, sender.id, content.raw);
+        const votes = pollsOf(client).votes(roomId, eventId, sender.id, content.raw);
         if (!votes) continue;
 
         // The counts of such a poll are secret until it ends.
