@@ -24,14 +24,14 @@ test("a failed wait names its last result", async () => {
     );
 });
 
-test("a file needs either a test in CI or a reason", () => {
+test("a file needs either a test in `--full` or a reason", () => {
     const tests = [
-        { file: "covered.mjs", isInCi: false },
-        { file: "covered.mjs", isInCi: true },
-        { file: "excused.mjs", isInCi: false },
-        { file: "forgotten.mjs", isInCi: false },
-        { file: "blank.mjs", isInCi: false },
-        { file: "both.mjs", isInCi: true },
+        { file: "covered.mjs", isInFull: false },
+        { file: "covered.mjs", isInFull: true },
+        { file: "excused.mjs", isInFull: false },
+        { file: "forgotten.mjs", isInFull: false },
+        { file: "blank.mjs", isInFull: false },
+        { file: "both.mjs", isInFull: true },
     ];
     const reasons = { "excused.mjs": "slow", "blank.mjs": "", "both.mjs": "slow", "deleted.mjs": "slow" };
 
@@ -40,7 +40,7 @@ test("a file needs either a test in CI or a reason", () => {
     assert.deepEqual(named, ["forgotten.mjs", "blank.mjs", "both.mjs", "deleted.mjs"]);
 });
 
-test("each file of browser tests has a test in CI, or a reason", async () => {
+test("each file of browser tests has a test in `--full`, or a reason", async () => {
     assert.deepEqual(findGaps(await select([".mjs"])), []);
 });
 

@@ -1,5 +1,5 @@
 // `npm run e2e [-- WORDS]`: runs the browser tests with Playwright Test: those whose file or name contains one of the
-// words, or those of CI. `--journeys`, `--slowest` and `--all` select groups. Other options, such as
+// words, or those of `--full`. `--journeys`, `--slowest` and `--all` select groups. Other options, such as
 // `--repeat-each=5`, are Playwright's.
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";

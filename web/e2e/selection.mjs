@@ -16,9 +16,9 @@ const JOURNEYS = [
     "next-person.mjs the next user of a device",
     "talking.mjs two users exchange",
 ];
-// CI adds these, which mostly guard against lost messages, leaked secrets and silent alerts. It has a quarter of an hour
+// `./test --full` adds these, which mostly guard against lost messages, leaked secrets and silent alerts. It has a quarter of an hour
 // for browsers on two slow cores, so only `./test --all` runs the rest.
-const IN_CI = [
+const IN_FULL = [
     ...JOURNEYS,
     "accessibility.mjs axe finds no serious problems on the main screens",
     "add-phone.mjs one scan",
@@ -114,10 +114,10 @@ const IN_CI = [
     "working-day.mjs a pasted table",
     "writing.mjs the longest",
 ];
-// Each other file has a test in CI, which `harness.test.mjs` checks.
+// Each other file has a test in `--full`, which `harness.test.mjs` checks.
 const REAL_TIME = "judges sound, pictures or speed in real time";
 const OTHER_CLIENT = "needs matrix-rust-sdk: `npm run e2e:interop`";
-const NOT_IN_CI = {
+const NOT_IN_FULL = {
     "call-codecs.mjs": REAL_TIME,
     "call-effects.mjs": REAL_TIME,
     "day-one.mjs": "repeats the first start, invitations, alerts, approvals and backups in one long story",
@@ -128,7 +128,7 @@ const NOT_IN_CI = {
     "others-kinds.mjs": OTHER_CLIENT,
     "others-phone.mjs": OTHER_CLIENT,
     "others-talk.mjs": OTHER_CLIENT,
-    "places.mjs": "runs axe on every dialog in two themes; CI has the main screens in accessibility.mjs",
+    "places.mjs": "runs axe on every dialog in two themes; --full has the main screens in accessibility.mjs",
     "sites-calls.mjs": REAL_TIME,
     "upgrade.mjs": "needs builds of the released versions: `./test --only web-upgrade`",
 };
@@ -174,11 +174,11 @@ const TO_LOOPBACK = "--host-resolver-rules=MAP * 127.0.0.1";
 
 export const GROUPS = new Map([
     ["--journeys", (test) => test.isJourney],
-    ["--slowest", (test) => !test.isInCi && !test.scene.missing],
+    ["--slowest", (test) => !test.isInFull && !test.scene.missing],
     ["--all", (test) => !test.scene.missing],
 ]);
 
-/** Returns the tests of the groups, and those whose title contains one of the words. Without words, those of CI. */
+/** Returns the tests of the groups, and those whose title contains one of the words. Without words, those of `--full`. */
 export async function select(words) {
     const all = [];
     for (const file of readdirSync(new URL("./tests/", import.meta.url)).filter((name) => name.endsWith(".mjs"))) {
@@ -192,7 +192,7 @@ export async function select(words) {
                 scene,
                 project: isIn(ALONE) ? "alone" : "parallel",
                 isJourney: isIn(JOURNEYS),
-                isInCi: isIn(IN_CI),
+                isInFull: isIn(IN_FULL),
                 browserOptions: {
                     shell: !needsFullBrowser,
                     serviceWorker: isIn(WITH_SERVICE_WORKER),
@@ -202,26 +202,26 @@ export async function select(words) {
             });
         }
     }
-    for (const start of [...IN_CI, ...ALONE, ...WITH_SERVICE_WORKER])
+    for (const start of [...IN_FULL, ...ALONE, ...WITH_SERVICE_WORKER])
         if (!all.some(({ title }) => title.startsWith(start))) throw new Error(`no test starts with "${start}"`);
-    if (words.length === 0) return all.filter((test) => !test.scene.missing && test.isInCi);
+    if (words.length === 0) return all.filter((test) => !test.scene.missing && test.isInFull);
     return all.filter((test) => words.some((word) => GROUPS.get(word)?.(test) ?? test.title.includes(word)));
 }
 
 /**
- * Names the files that have neither a test in CI nor a reason, and the reasons that are outdated.
- * @param {{ file: string, isInCi: boolean }[]} tests
+ * Names the files that have neither a test in `--full` nor a reason, and the reasons that are outdated.
+ * @param {{ file: string, isInFull: boolean }[]} tests
  * @param {Record<string, string>} reasons
  * @returns {string[]}
  */
-export function findGaps(tests, reasons = NOT_IN_CI) {
-    const inCi = new Set(tests.filter((test) => test.isInCi).map((test) => test.file));
-    const leftOut = [...new Set(tests.map((test) => test.file))].filter((file) => !inCi.has(file));
+export function findGaps(tests, reasons = NOT_IN_FULL) {
+    const inFull = new Set(tests.filter((test) => test.isInFull).map((test) => test.file));
+    const leftOut = [...new Set(tests.map((test) => test.file))].filter((file) => !inFull.has(file));
 
     const unexplained = leftOut.filter((file) => !reasons[file]);
     const outdated = Object.keys(reasons).filter((file) => !leftOut.includes(file));
     return [
-        ...unexplained.map((file) => `${file} needs a test in IN_CI, or a reason in NOT_IN_CI`),
-        ...outdated.map((file) => `${file} does not belong into NOT_IN_CI`),
+        ...unexplained.map((file) => `${file} needs a test in IN_FULL, or a reason in NOT_IN_FULL`),
+        ...outdated.map((file) => `${file} does not belong into NOT_IN_FULL`),
     ];
 }
