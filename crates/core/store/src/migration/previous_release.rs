@@ -1,7 +1,7 @@
 //! Where the same facts result in other rows than in version 1.2.0: the rooms of redactions, the ends of permanent purges,
 //! the erasures to announce, and the words of edits.
 
-use alphorn_model::{Position, Seq, data_map::Category};
+use alphorn_model::{Fact, Position, Seq, data_map::Category, fact::RoomFact};
 use rusqlite::Connection;
 
 use crate::{
@@ -33,12 +33,33 @@ pub(super) fn upgrade(connection: &Connection, reporter: Reporter) -> Result<()>
         return Err(StoreError::Record { seq: write.seq, why });
     }
 
+    if has_announcements(&write.reader())? {
+        let why = "only a rebuild can tell which erasures a newer node has announced".to_owned();
+        return Err(StoreError::Record { seq: write.seq, why });
+    }
+
     let transaction = connection.unchecked_transaction()?;
     write.run("UPDATE redactions SET room = e.room FROM events e WHERE e.event_id = target", [])?;
     queue_announcements(&write)?;
     transaction.commit()?;
 
     index_edits(&write, reporter)
+}
+
+/// Version 1.2 takes an announcement for a deletion by the erased person. It meets one during the upgrade of a cluster, or
+/// after going back.
+fn has_announcements(reader: &Reader<'_>) -> Result<bool> {
+    let sql = "SELECT f.pos FROM erasures e CROSS JOIN person_facts f \
+               WHERE f.user = e.user AND f.room IS NOT NULL AND f.pos > e.pos";
+
+    for position in reader.all(sql, [], |row| row.get(0).map(Position))? {
+        let record = reader.record(position.seq())?;
+        let fact = record.as_ref().and_then(|record| record.facts.get(position.index()));
+        if matches!(fact, Some(Fact::Room(RoomFact::Event(event))) if event.announces_erasure()) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// Finds the events that erasures have removed. Devices still have them.
