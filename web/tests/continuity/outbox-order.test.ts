@@ -151,6 +151,18 @@ test("a deletion is held, can be undone meanwhile, and delays nothing; nor does 
     expect(await outbox.discard(kept.txnId)).toBe(false);
 });
 
+test("scheduling that the server puts off in many rooms holds up no text", async () => {
+    const { say, bodies } = rig();
+    for (let room = 0; room < 6; room++)
+        await say("scheduled", {}, { roomId: `!${room}:x`, sendAt: Date.now() + 3_600_000 });
+    await advance(1);
+
+    await say("text");
+    await advance(1);
+
+    expect(bodies()).toEqual(["text"]);
+});
+
 test("a deletion that is hurried waits neither for its time nor for a file", async () => {
     const { outbox, sender, file, say, bodies } = rig();
     await file("scan", 30_000);

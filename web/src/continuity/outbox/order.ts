@@ -16,9 +16,14 @@ export const FILE_WAIT_MAX_MS = 10_000;
 
 export const isUpload = (item: OutboxItem): boolean => item.attachments.length > 0;
 
+export type LaneKind = "upload" | "send" | "schedule";
+
+export const laneKindOf = (item: OutboxItem): LaneKind =>
+    isUpload(item) ? "upload" : item.sendAt === undefined ? "send" : "schedule";
+
 /** The events of a lane go one after the other. */
 export function laneOf(item: OutboxItem): string {
-    return `${isUpload(item) ? "upload" : item.sendAt === undefined ? "send" : "schedule"} ${item.roomId}`;
+    return `${laneKindOf(item)} ${item.roomId}`;
 }
 
 /** The files of the room that were written before the item, and are not uploaded yet. */

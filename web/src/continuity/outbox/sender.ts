@@ -4,7 +4,7 @@ import { logged, logFailure } from "../../model/failureLog.ts";
 import { isConversation, relationsOf, withSendingMarks } from "../../model/sendingMarks.ts";
 import { pause, type Runtime } from "../runtime.ts";
 import { type Content, type OutboxItem, RejectedError, RetryLaterError, type Transport } from "./item.ts";
-import { isUpload, laneOf, SendingOrder, uploadsBefore } from "./order.ts";
+import { isUpload, type LaneKind, laneKindOf, laneOf, SendingOrder, uploadsBefore } from "./order.ts";
 import type { Outbox } from "./outbox.ts";
 
 /** A lock that all tabs share. `navigator.locks` has this interface. */
@@ -26,7 +26,7 @@ export class Sender {
     readonly #order: SendingOrder;
     readonly #stop = new AbortController();
     /** Lanes that are sending or waiting for a retry. */
-    readonly #activeLanes = new Map<string, { isUpload: boolean; sleep?: AbortController }>();
+    readonly #activeLanes = new Map<string, { kind: LaneKind; sleep?: AbortController }>();
     #isLeader = false;
     #timer: unknown = null;
 
@@ -91,7 +91,7 @@ export class Sender {
             this.#timer = this.#runtime.setTimeout(() => this.#startLanes(), Math.min(changesInMs, PLAN_MAX_MS));
 
         for (const item of due) {
-            const alike = [...this.#activeLanes.values()].filter((lane) => lane.isUpload === isUpload(item));
+            const alike = [...this.#activeLanes.values()].filter((lane) => lane.kind === laneKindOf(item));
             const hasRoom = alike.length < (isUpload(item) ? UPLOADS_AT_ONCE : ROOMS_AT_ONCE);
             if (hasRoom && !this.#activeLanes.has(laneOf(item))) void this.#sendLane(item);
         }
@@ -99,7 +99,7 @@ export class Sender {
 
     async #sendLane(first: OutboxItem): Promise<void> {
         const name = laneOf(first);
-        const lane = { isUpload: isUpload(first), sleep: new AbortController() };
+        const lane = { kind: laneKindOf(first), sleep: new AbortController() };
         let [item, waitMs]: [OutboxItem | undefined, number] = [first, RETRY_MIN_MS];
         this.#activeLanes.set(name, lane);
 
