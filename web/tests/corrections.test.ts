@@ -1,6 +1,7 @@
 /** What a timeline marks as read when there are corrections, and after jumps. */
 import { expect, test } from "vitest";
 import { Timeline, type TimelineParts } from "../src/client/timeline/timeline.ts";
+import { CALL_NOTIFICATION } from "../src/model/callDuration.ts";
 import { WritableStore } from "../src/model/store.ts";
 import { FakeRoom, ME, ROOM } from "./fakeRoom.ts";
 
@@ -12,10 +13,7 @@ async function open(room: FakeRoom) {
     const reports = Object.assign(new WritableStore(0), { unableToRead: () => [] });
     const { histories, unread, reading } = room;
     const parts = { histories, unread, reading, reports, outbox: new WritableStore([]) };
-    const timeline = new Timeline(room.client, ROOM, null, {
-        ...parts,
-        pendingDeletions: new WritableStore(new Set()),
-    } as unknown as TimelineParts);
+    const timeline = new Timeline(room.client, ROOM, null, parts as unknown as TimelineParts);
 
     timeline.show();
     await expect.poll(() => timeline.getSnapshot().isOpening).toBe(false);
@@ -171,4 +169,18 @@ test("an earlier edit that nobody decrypts does not keep a correction unread", a
     (await open(room)).markSeen(["$2"]);
 
     expect(news(room).corrected).toEqual([]);
+});
+
+test("a deleted edit has no row, and the call that refers to its membership has one", async () => {
+    const room = new FakeRoom();
+    room.fill(2);
+    const edit = room.edit("$0", "2500 IU");
+    const call = room.add({ "m.relates_to": { rel_type: "m.reference", event_id: "$1" } }, { type: CALL_NOTIFICATION });
+    await room.sync(100, call);
+    room.delete(edit);
+    await room.sync(100);
+
+    const { items } = (await open(room)).getSnapshot();
+
+    expect(items.map(({ eventId }) => eventId)).toEqual(["$0", "$1", call]);
 });

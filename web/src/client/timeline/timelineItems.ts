@@ -56,9 +56,9 @@ export class TimelineItems {
         const items: TimelineItem[] = [];
         if (this.#lastItems.size > STABLE_ITEMS_MAX) this.#lastItems.clear();
         for (const held of events) {
-            // A deleted edit or vote does not say any more what it was.
-            let item = held.isAttachment ? null : this.#item(held);
-            if (!item) continue;
+            // A deleted edit or vote does not say any more what it was. The line of a call has a relation too.
+            let item = this.#item(held);
+            if (!item || (held.isAttachment && item.kind === "message")) continue;
 
             const durationMs = durations.get(held.id);
             if (durationMs && item.kind === "state-event") item = { ...item, change: { kind: "called", durationMs } };
