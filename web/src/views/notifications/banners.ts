@@ -15,6 +15,10 @@ const FOLLOW_DELAY_MS = 250;
 
 /** The latest notification of each room that this page has shown itself. */
 const ofThisPage = new Map<string, Notification>();
+/** What each of those is about. */
+const ownData = new WeakMap<Notification, NotificationData>();
+
+const dataOf = (shown: Notification): NotificationData => ownData.get(shown) ?? shown.data ?? {};
 
 export function openMessage({ roomId, threadId }: IncomingMessage): void {
     window.focus();
@@ -59,6 +63,7 @@ export function showBanner(one: IncomingMessage, silent: boolean): void {
     try {
         const shown = new Notification(title, options);
         ofThisPage.set(one.roomId, shown);
+        ownData.set(shown, options.data);
         shown.onclose = () => ofThisPage.get(one.roomId) === shown && ofThisPage.delete(one.roomId);
         shown.onclick = () => {
             close(shown);
@@ -82,14 +87,14 @@ export function followBanners(client: AlphornClient): () => void {
     const changed = new Set(client.histories.all.map(({ room }) => room.roomId));
 
     const follow = async (shown: Notification): Promise<void> => {
-        const { eventId, editedAt, isDeleted }: NotificationData = shown.data ?? {};
+        const { eventId, editedAt, isDeleted } = dataOf(shown);
         if (typeof eventId !== "string" || isDeleted) return;
 
         const one = await client.incomingMessages.describe(shown.tag, eventId);
         const isOutdated = !one || one.editedAt !== editedAt || (editedAt !== undefined && shown.body !== bodyOf(one));
         // A later message may have taken its place meanwhile.
         const standing = isOutdated ? await standingIn(new Set([shown.tag])) : [];
-        if (!standing.some(({ data }) => data?.eventId === eventId)) return;
+        if (!standing.some((other) => dataOf(other).eventId === eventId)) return;
 
         if (one) showBanner(one, true);
         else close(shown);
