@@ -183,7 +183,7 @@ test("the sync store does not pass a change before the other stores have applied
     expect(await device.words()).toEqual([]);
 });
 
-test("responses that an earlier page received, and that the server has answered anew, leave the journal", async () => {
+test("responses that an earlier page received, and that the server has answered again, leave the journal", async () => {
     const device = new Device();
     const first = await device.open();
     await first.sync([message(1, "a")]);

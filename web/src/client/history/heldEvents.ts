@@ -90,7 +90,7 @@ export class HeldEvents {
         return this.#adopt(event.event, event).event;
     }
 
-    /** The edits of a message, oldest first, whoever has sent them. */
+    /** The edits of a message, oldest first, by any sender. */
     editsOf(id: string): HeldEvent[] {
         return this.#childrenOf(id)
             .filter((child) => child.relation?.type === "m.replace")

@@ -112,7 +112,7 @@ export class StoredTimelines {
         this.#dropIncomplete(room, changes);
     }
 
-    /** A page never asks the server for what this store has. So the timeline begins anew, at the next pagination token. */
+    /** A page never asks the server for what this store has. So the timeline begins again, at the next pagination token. */
     #dropIncomplete(room: StoredRoom, changes: RoomChanges): void {
         const last = room._timeline.findLastIndex(({ event }) => needsServer(event, changes));
         if (last < 0) return;

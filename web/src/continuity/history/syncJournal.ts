@@ -34,7 +34,7 @@ export class SyncJournal {
         // The response contains nothing new.
         if (since === next) return;
         const held = await this.#loadEntries();
-        // The server has answered anew where an earlier page had gone on. What followed there is never requested again.
+        // The server has answered again where an earlier page had gone on. What followed there is never requested again.
         const replaced = chainFrom(held, since);
         const old = [...replaced];
         held.splice(0, held.length, ...held.filter((one) => !replaced.has(one.since)), {

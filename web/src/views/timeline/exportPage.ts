@@ -54,7 +54,7 @@ const PRIORITIES = {
     everybody: "exporting.everybody",
 } as const;
 
-/** After so many items, the page gets a turn to respond to input. */
+/** After this many items, the page gets a turn to respond to input. */
 const ITEMS_PER_TURN = 200;
 
 function escapeHtml(text: string): string {
