@@ -33,7 +33,7 @@ enum Expired {
     Entry,
 }
 
-/// Returns the fact that ends an event against the wish of its author. Only messages are kept for her: clients show
+/// Returns the fact for an event that has failed. Only messages are kept for their author: clients show
 /// neither state events nor those that end a call.
 pub(crate) fn failure_fact(
     reader: &Reader<'_>,
