@@ -295,7 +295,12 @@ impl Connection {
                 self.bandwidth.add_sample(recent.unwrap_or_default(), stats.peer_bytes_tx, self.desired);
             }
             Event::MediaEgressStats(stats) if stats.loss.is_some() => {
-                self.last_report = Sample { loss: stats.loss, round_trip: stats.rtt };
+                // A paused picture or a muted voice loses nothing, however bad the line is.
+                let slot = self.slots.iter_mut().find(|slot| slot.mid == stats.mid);
+                let before = slot.map(|slot| std::mem::replace(&mut slot.reported_packets, stats.packets));
+                if before.is_some_and(|before| before != stats.packets) {
+                    self.last_report = Sample { loss: stats.loss, round_trip: stats.rtt };
+                }
             }
             Event::Connected => self.is_established = true,
             Event::ChannelClose(id) => self.channels.retain(|_, open| open != id),
@@ -447,6 +452,7 @@ impl Connection {
             target: None,
             rewriter: Rewriter::new(clock_rate, self.first_sequence),
             payload_type: None,
+            reported_packets: 0,
         });
     }
 

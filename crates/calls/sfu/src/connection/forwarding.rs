@@ -46,6 +46,8 @@ pub(crate) struct Slot {
     pub(crate) target: Option<usize>,
     pub(super) rewriter: Rewriter,
     pub(super) payload_type: Option<Pt>,
+    /// The packets that had been sent at the last receiver report.
+    pub(super) reported_packets: u64,
 }
 
 impl Slot {

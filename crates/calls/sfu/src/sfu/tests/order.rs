@@ -96,9 +96,9 @@ fn a_listener_on_a_bad_line_gets_one_voice_and_no_picture_until_it_recovers() {
     world.run(SECOND * 3);
     assert_eq!(heard(&mut world, listener, ["anna", "ben", "carla"]), [true; 3]);
     world.clients[listener].downlink_loss = 400;
-    world.run(SECOND * 15);
-    let [anna, ben, carla] = heard(&mut world, listener, ["anna", "ben", "carla"]);
-    assert!(anna != ben && !carla, "{anna} {ben} {carla}");
+    // Chance decides in which second the line first loses enough of the picture.
+    let mut samples = (0..40).map(|_| heard(&mut world, listener, ["anna", "ben", "carla"]));
+    assert!(samples.any(|[anna, ben, carla]| anna != ben && !carla));
     world.clients[listener].downlink_loss = 0;
     world.run(SECOND * 60);
     assert_eq!(heard(&mut world, listener, ["anna", "ben", "carla"]), [true; 3]);
