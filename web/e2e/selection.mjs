@@ -157,6 +157,8 @@ const WITH_SERVICE_WORKER = [
     "files.mjs a file that is sent offline",
     "first-start.mjs",
     "folder.mjs",
+    "interruptions.mjs outbox: signing out",
+    "interruptions.mjs outbox: what is refused",
     "large.mjs",
     "manual.mjs",
     "move-in.mjs",

@@ -4,7 +4,7 @@ import { beforeEach, expect, test } from "vitest";
 import { Drafts } from "../src/client/messages/drafts.ts";
 import { Vault } from "../src/client/session/vault.ts";
 import { messageContent } from "../src/model/compose.ts";
-import { type Draft, draftOf, editOf } from "../src/model/draft.ts";
+import { type Draft, draftOf, editableText, editOf } from "../src/model/draft.ts";
 import { WritableStore } from "../src/model/store.ts";
 import type { MessageItem } from "../src/model/timeline.ts";
 
@@ -71,7 +71,11 @@ test("drafts of version 1.2 lose their copy of the message when they are opened"
         urgency: "urgent",
     });
     expect(drafts.of("!begun").edit.getSnapshot()).toEqual({ eventId: "$1" });
-    expect(drafts.of("!edit").edit.getSnapshot()).toEqual({ eventId: "$1", text: "Wrong chat", hasOwnWords: true });
+    expect(drafts.of("!edit").edit.getSnapshot()).toEqual({
+        eventId: "$1",
+        text: "Wrong chat",
+        ownWords: "Wrong chat",
+    });
 });
 
 test.each([null, { ...message, content: { type: "deleted", by: null } } as MessageItem])(
@@ -80,6 +84,7 @@ test.each([null, { ...message, content: { type: "deleted", by: null } } as Messa
         const before = await Drafts.open(vault);
         before.of("!shortened").edit.set(editOf("$1", DIAGNOSIS, "Amsler has hepatitis"));
         before.of("!typed").edit.set(editOf("$1", DIAGNOSIS, "Ask the ward"));
+        before.of("!added").edit.set(editOf("$1", DIAGNOSIS, `${DIAGNOSIS}! Call Dr Roth`));
         await before.flush();
 
         const [drafts, present] = [
@@ -96,8 +101,29 @@ test.each([null, { ...message, content: { type: "deleted", by: null } } as Messa
         expect(drafts.of("!begun").edit.getSnapshot()).toBeNull();
         expect(await stored()).not.toContain("Amsler");
         expect(await stored()).toContain("Ask the ward");
+        expect(drafts.of("!added").edit.getSnapshot()?.text).toBe("…! Call Dr Roth");
     },
 );
+
+test("what waits for the outbox stays stored, and so does what is typed meanwhile", async () => {
+    const drafts = await Drafts.open(vault);
+    let finish = () => {};
+    const sending = new Promise<void>((resolve) => (finish = resolve));
+    drafts.handOver(sending, { key: "!r", draft: { ...drafts.read("!r"), text: "Bed 2 is worse" } });
+    drafts.put("!r", "Please come");
+    await expect.poll(stored).toContain("Please come");
+    expect((await Drafts.open(vault)).get("!r")).toBe("Bed 2 is worse\nPlease come");
+
+    finish();
+    await drafts.flush();
+    expect((await Drafts.open(vault)).get("!r")).toBe("Please come");
+});
+
+test("editing keeps what another app has crossed out only in the HTML", () => {
+    const content = { type: "text", body: "10 5 mg", html: "<strike>10</strike> 5 mg" };
+
+    expect(editableText({ content } as MessageItem)).toBe("1\u03360\u0336 5 mg");
+});
 
 test("a file that cannot be read does not keep the rest of a draft from being stored", async () => {
     const file = new File(["old"], "plan.txt");

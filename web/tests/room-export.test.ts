@@ -227,6 +227,19 @@ test("a correction during the export is in the file", async () => {
     expect(textOf(await pageOf((await read(room)).room), dose)).toContain("Heparin 2500 IU(edited)");
 });
 
+test("messages that were edited before the export take no further request", async () => {
+    const room = new FakeRoom();
+    room.fill(300);
+    for (let at = 1; at < 20; at++) edit(room, `$${at}`, "2500 IU");
+    room.fill(300);
+    await room.sync(10);
+    const client = clientOf(room);
+    const load = vi.spyOn(client.messageSource, "load");
+
+    await readRoom(client, ROOM, { since: 0, withEvents: false, signal, onProgress: () => {} });
+    expect(load).not.toHaveBeenCalled();
+});
+
 test("content of other users is escaped or sanitised", async () => {
     const HOSTILE = '"></style></title><script>1</script><img src=x onerror=a()><svg onload=a()>\u202e';
     const room = new FakeRoom();

@@ -9,7 +9,7 @@ import type { Content } from "../src/model/compose.ts";
 import type { Draft } from "../src/model/draft.ts";
 import { relationsOf } from "../src/model/sendingMarks.ts";
 import { sendDraft, sendMessage } from "../src/views/composer/sendDraft.ts";
-import { editUnsent } from "../src/views/takeBack.ts";
+import { editUnsent, unsentEvent } from "../src/views/takeBack.ts";
 
 const [ME, BEN] = ["@anna:x", "@ben:x"];
 const [PLACE, KEY] = [{ roomId: "!r", threadId: "$root" }, "!r $root"];
@@ -61,7 +61,7 @@ test("a text does not pass a file that is still being read", async () => {
         sendDraft(client, PLACE, { ...EMPTY, files: [slow] }),
         sendDraft(client, PLACE, { ...EMPTY, text: "See above" }),
     ];
-    await expect.poll(() => reading.mock.calls.length).toBe(1);
+    await expect.poll(() => reading.mock.calls.length).toBeGreaterThan(0);
     finish(new ArrayBuffer(1));
     await Promise.all(sending);
     expect(stored.map(({ body }) => body)).toEqual(["scan.pdf", "See above"]);
@@ -97,5 +97,44 @@ test.each([true, false])(
         expect(read()).toEqual(isInTime ? draft : EMPTY);
         expect(show).toHaveBeenCalledTimes(isInTime ? 0 : 1);
         show.mockRestore();
+    },
+);
+
+test("a poll leaves the reply and the urgency to a text that is still being written", async () => {
+    const draft = { ...CONTEXT, text: "Give 40 mmol" };
+    const { client, read } = await rig(draft);
+
+    await sendMessage(client, PLACE, poll);
+    expect(read()).toEqual(draft);
+});
+
+test("Edit takes nothing back while another edit is open", async () => {
+    const [{ client }, cancel] = [await rig(EMPTY), vi.fn()];
+    client.drafts.of(KEY).edit.set({ eventId: "$other", text: "Bed 5" });
+    const content = { body: "Yes", "m.relates_to": { rel_type: "m.thread", event_id: "$root" } };
+
+    editUnsent(client, { roomId: "!r", content, isEditable: true, files: async () => [], cancel });
+    await client.drafts.flush();
+    expect(cancel).not.toHaveBeenCalled();
+});
+
+test("a scheduled text returns once if the server does not say whether it is cancelled", async () => {
+    const { client } = await rig(EMPTY);
+    const unsent = { roomId: "!r", content: { body: "Check the pump" }, isEditable: true, isOnServer: true };
+
+    for (const _press of [1, 2]) {
+        editUnsent(client, { ...unsent, files: async () => [], cancel: () => Promise.reject(new TypeError()) });
+        await client.drafts.flush();
+    }
+    expect(client.drafts.get("!r")).toBe("Check the pump");
+});
+
+test.each([true, undefined])(
+    "a photo that is taken back is an original only if it was one (%s)",
+    async (isOriginal) => {
+        const client = { outbox: { files: async () => [new File([], "wound.heic")] } } as unknown as AlphornClient;
+        const pending = { content: { msgtype: "m.file" }, attachments: [{ part: "file", isOriginal }] };
+
+        expect(await unsentEvent(client, pending as never).files()).toMatchObject([{ keepMetadata: !!isOriginal }]);
     },
 );

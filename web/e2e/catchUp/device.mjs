@@ -132,6 +132,8 @@ serve({
         return messages();
     },
 
+    corrections: () => view().corrections ?? [],
+
     see: ({ ids }) =>
         timeline.markSeen ? timeline.markSeen(ids) : client.messages.markRead(timeline.roomId, timeline.threadId),
 

@@ -8,6 +8,8 @@ export class Observer {
     /** The number of messages that the reader has read, by main timeline or thread. */
     #read = new Map();
     #readEverywhere = 0;
+    /** For each message that was edited after she had read it, the number of messages that precede the edit. */
+    #corrections = new Map();
 
     constructor(roomId, isEncrypted) {
         Object.assign(this, { roomId, isEncrypted });
@@ -25,6 +27,34 @@ export class Observer {
 
         if (isEverywhere) this.#readEverywhere = Math.max(this.#readEverywhere, count);
         else this.#read.set(scope, Math.max(this.#read.get(scope) ?? 0, count));
+
+        // Other apps move their marks past a correction.
+        for (const [message, position] of this.#corrections)
+            if (count > position && (isEverywhere || message.scope === scope)) this.#corrections.delete(message);
+    }
+
+    seeAll() {
+        if (this.messages.length > 0) this.see(this.messages.at(-1).id, true);
+        this.#corrections.clear();
+    }
+
+    edit(message, text) {
+        Object.assign(message, { text, isEdited: true });
+        if (!this.unread.includes(message)) this.#corrections.set(message, this.messages.length);
+    }
+
+    seeCorrection(message) {
+        this.#corrections.delete(message);
+    }
+
+    /** Returns a complaint unless these ids include each unseen correction of a timeline, and only edited messages. */
+    checkCorrections(scope, ids) {
+        const unseen = this.existing.filter((one) => one.scope === scope && this.#corrections.has(one));
+        const missing = unseen.find(({ id }) => !ids.includes(id));
+        const extra = ids.find((id) => !this.existing.some((one) => one.id === id && one.isEdited));
+
+        if (missing) return `the correction "${missing.text}" is not offered`;
+        return extra ? `${this.#textOf(extra)} is offered as a correction` : null;
     }
 
     get existing() {

@@ -124,9 +124,11 @@ class Trial {
     async #visit(room, scope) {
         const unread = room.unread.filter((message) => message.scope === scope);
         const opensAt = await this.#show(room, scope);
-        this.#expect("opens at the first unread message", opensAt, unread[0]?.id ?? null);
+        const isAtCorrection = unread.length === 0 && room.messages.some((one) => one.id === opensAt && one.isEdited);
+        if (!isAtCorrection) this.#expect("opens at the first unread message", opensAt, unread[0]?.id ?? null);
 
         await this.#checkScrolling(room, scope);
+        await this.#readCorrections(room, scope);
         if (unread.length === 0 || this.ward.random() < 0.25) return;
 
         const all = room.shownIn(scope).map(({ id }) => id);
@@ -136,9 +138,22 @@ class Trial {
         room.see(ids.at(-1));
     }
 
+    /** Her marks wait before a correction, so she looks at those first. */
+    async #readCorrections(room, scope) {
+        const offered = () => this.device.do("corrections");
+        const complaint = async () => room.checkCorrections(scope, await offered());
+        await this.#eventually("each correction is news", complaint, null);
+
+        const ids = await offered();
+        for (const message of room.existing.filter((one) => one.scope === scope && ids.includes(one.id))) {
+            await this.device.do("see", { ids: [message.id] });
+            room.seeCorrection(message);
+        }
+    }
+
     async #markRead(room) {
         await this.device.do("markRoomRead", { roomId: room.roomId });
-        if (room.messages.length > 0) room.see(room.messages.at(-1).id, true);
+        room.seeAll();
     }
 
     async #checkScrolling(room, scope) {

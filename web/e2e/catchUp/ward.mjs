@@ -97,7 +97,7 @@ export class Ward {
         const text = `${message.text}+`;
         const edit = await this.replace(room, message, text);
 
-        if (this.random() >= UNDONE_EDIT_SHARE) return void Object.assign(message, { text });
+        if (this.random() >= UNDONE_EDIT_SHARE) return room.edit(message, text);
 
         // A deleted edit has lost its relation, so it looks like any deleted message.
         await this.#send(room, "m.room.redaction", { redacts: edit });

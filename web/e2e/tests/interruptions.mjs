@@ -4,7 +4,7 @@ import { createHash, randomBytes } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { say, signIn, until } from "../harness.mjs";
+import { offlineReady, say, signIn, until } from "../harness.mjs";
 import { atWork, attach, choose, download, FIELD, inspect, open } from "../writing.mjs";
 import { letTimePass, saved } from "../signs.mjs";
 
@@ -88,8 +88,9 @@ async function interrupted(world, shared, kinds) {
         ];
         if (what === "edit") await choose(page, expected.pop().split(":")[0], "Edit");
         if (what === "reply") {
-            await page.locator(".msg").last().hover();
-            await page.locator('.hoverbar button[aria-label="Reply"]').last().click();
+            const last = page.locator(".msg[data-event]", { hasText: expected.at(-1).split(":")[0] }).last();
+            await last.focus();
+            await last.getByRole("button", { name: "Reply", exact: true }).click();
         }
         if (what === "edit" || what === "reply") await page.waitForSelector(".cmp .about");
         if (what === "file") await attach(page, `scan${round}.bin`, randomBytes(1000));
@@ -150,6 +151,7 @@ async function attachMenu(page, name) {
 export const tests = {
     "outbox: signing out sends a deletion at once, or says that it cannot": async (world) => {
         const { page, readable } = await onWard(world, { shared: true });
+        await offlineReady(page);
         for (const text of ["Wrong patient one", "Wrong patient two"]) await say(page, text);
         await choose(page, "patient two", "Delete");
         await page.click('.toast button:has-text("Undo")');
@@ -224,7 +226,7 @@ export const tests = {
 
         const question = page.locator(".msg[data-event]", { hasText: "Bed 4" }).first();
         await question.hover();
-        await question.getByRole("button", { name: /thread/ }).click();
+        await question.getByRole("button", { name: "Thread" }).click();
         const thread = page.locator('.cmp:has([aria-label="Reply in thread"])');
         await page.route(/delayed_event\//, (route) => route.abort());
         await thread.locator("textarea").fill("Check the pump");
@@ -251,6 +253,7 @@ export const tests = {
 
     "outbox: what is refused stays, with its text and the reason, when its room is gone": async (world) => {
         const { page, remove } = await onWard(world);
+        await offlineReady(page);
         for (const text of ["Give 50 mg", "Wrong patient"]) await say(page, text);
         await page.waitForSelector('.msg[data-event]:has-text("Wrong patient")');
         await page.context().setOffline(true);

@@ -3,6 +3,7 @@ import { type ComposedPreview, type Content, type ReplyTo, type Urgency, urgency
 import { LINK_PREVIEWS } from "./linkPreview.ts";
 import { type Mention, mentionedIds, ROOM } from "./mentions.ts";
 import { linksIn } from "./permalink.ts";
+import { plainText } from "./plainText.ts";
 import { relationsOf } from "./sendingMarks.ts";
 import type { MessageItem } from "./timeline.ts";
 
@@ -36,10 +37,11 @@ export interface Draft {
 export interface Edit {
     eventId: string;
     text?: string;
-    /** The user has typed something, and has not only removed words of the message. */
-    hasOwnWords?: boolean;
+    /** `text` without the words of the message. It is all that stays when that is deleted or expires. */
+    ownWords?: string;
 }
 
+const WORD = /[\p{L}\p{M}\p{N}]+/gu;
 const MENTION_LINK = /<a href="https:\/\/matrix\.to\/#\/(@[^"]+)">@([^<]+)<\/a>/g;
 const ESCAPED: Record<string, string> = { "&amp;": "&", "&lt;": "<", "&gt;": ">", "&quot;": '"' };
 
@@ -88,19 +90,25 @@ export function wordsOf(content: Content): string {
 
 /** The editable part of a message: its text or its caption. */
 export function editableText({ content }: MessageItem): string {
-    if (content.type === "text") return content.style === "emote" ? `/me ${content.body}` : content.body;
-    return "caption" in content ? (content.caption ?? "") : "";
+    if (content.type !== "text")
+        return "caption" in content ? withItsMeaning(content.caption ?? "", content.captionHtml) : "";
+
+    return (content.style === "emote" ? "/me " : "") + withItsMeaning(content.body, content.html);
+}
+
+/** Other apps can leave out of the body what is crossed out or raised. An edit would make "10 5 mg" of it. */
+function withItsMeaning(body: string, html: string | null | undefined): string {
+    return /[~^]/.test(body) || html?.includes("data-mx-spoiler") ? body : plainText(body, html);
 }
 
 /** The edit of a message whose field contains `text`. */
 export function editOf(eventId: string, original: string, text: string): Edit {
     if (text === original) return { eventId };
 
-    // Is `text` a subsequence of the original? White space is no word.
-    let from = 0;
-    for (const character of text.replace(/\s/g, "")) {
-        from = original.indexOf(character, from) + 1;
-        if (from === 0) return { eventId, text, hasOwnWords: true };
-    }
-    return { eventId, text };
+    // A word that is half deleted is still the message's.
+    const words = original.match(WORD) ?? [];
+    const rest = text.replace(WORD, (word) => (words.some((one) => one.startsWith(word)) ? "…" : word));
+    const ownWords = rest.replace(/…[^\p{L}\p{N}]*…/gu, "…");
+
+    return ownWords.match(WORD) ? { eventId, text, ownWords } : { eventId, text };
 }

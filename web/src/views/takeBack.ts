@@ -6,7 +6,7 @@ import type { ScheduledMessage, ScheduledMessages } from "../client/messages/sch
 import { toasts } from "../design/Toasts.tsx";
 import { t } from "../i18n/i18n.ts";
 import type { Content } from "../model/compose.ts";
-import { type Attachment, draftOf, isPhotoOrVideo } from "../model/draft.ts";
+import { type Attachment, draftOf, wordsOf } from "../model/draft.ts";
 import { relationsOf } from "../model/sendingMarks.ts";
 import { router } from "./router.ts";
 import { showError } from "./showError.ts";
@@ -17,7 +17,8 @@ export interface Unsent {
     content: Content | null;
     /** The composer can hold it. */
     isEditable: boolean;
-    files(): Promise<File[]>;
+    isOnServer?: boolean;
+    files(): Promise<Attachment[]>;
     /** Returns false if it is too late. */
     cancel(): Promise<boolean>;
 }
@@ -25,18 +26,31 @@ export interface Unsent {
 export function unsentEvent(client: AlphornClient, { txnId, roomId, content, attachments }: PendingEvent): Unsent {
     const isText = content.msgtype === "m.text" || content.msgtype === "m.emote";
     const hasFile = attachments.some(({ part }) => part === "file") && !content["org.matrix.msc3245.voice"];
+    const keepMetadata = attachments.some(({ isOriginal }) => isOriginal);
 
     return {
         roomId,
         content,
         isEditable: isText || hasFile || relationsOf(content).edits !== null,
-        files: async () => (hasFile ? client.outbox.files(txnId) : []),
+        files: async () =>
+            (hasFile ? await client.outbox.files(txnId) : []).map((file) => ({
+                id: crypto.randomUUID(),
+                file,
+                keepMetadata,
+            })),
         cancel: () => client.outbox.discard(txnId),
     };
 }
 
 export function unsentScheduled(scheduled: ScheduledMessages, { id, roomId, content }: ScheduledMessage): Unsent {
-    return { roomId, content, isEditable: content !== null, files: async () => [], cancel: () => scheduled.cancel(id) };
+    return {
+        roomId,
+        content,
+        isEditable: content !== null,
+        isOnServer: true,
+        files: async () => [],
+        cancel: () => scheduled.cancel(id),
+    };
 }
 
 /** Resolves to whether the message was taken back. If not, the user has been told why. */
@@ -61,9 +75,19 @@ export function editUnsent(client: AlphornClient, unsent: Unsent): void {
     const threadId = edits ? client.messages.threadOf(roomId, edits) : relationsOf(content).thread;
     const key = draftKey(roomId, threadId);
 
+    if (client.drafts.of(key).edit.getSnapshot()?.text) return void toasts.show({ title: t("composer.finishEdit") });
+
+    // Without an answer, the server may have cancelled a scheduled message, and only this page would have its text.
+    const cancel = (): Promise<boolean> =>
+        unsent.cancel().catch((error: unknown) => {
+            if (!unsent.isOnServer || client.drafts.get(key).includes(wordsOf(content))) throw error;
+            toasts.show({ title: t("composer.mayBeScheduled") });
+            return true;
+        });
+
     const work = async (): Promise<void> => {
-        const files = (await unsent.files()).map((file) => attachmentOf(file, content));
-        if (!(await takeBack(unsent))) return;
+        const files = await unsent.files();
+        if (!(await takeBack({ cancel }))) return;
 
         const draft = draftOf(edits ? (content["m.new_content"] as Content) : content, client.session.userId);
         const { text, files: attached } = client.drafts.read(key);
@@ -84,9 +108,4 @@ export function editUnsent(client: AlphornClient, unsent: Unsent): void {
             .catch(showError)
             .finally(() => returning.delete(content)),
     );
-}
-
-/** A photo that was sent as a plain file was an original. */
-function attachmentOf(file: File, { msgtype }: Content): Attachment {
-    return { id: crypto.randomUUID(), file, keepMetadata: msgtype === "m.file" && isPhotoOrVideo(file) };
 }

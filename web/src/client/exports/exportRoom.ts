@@ -4,6 +4,7 @@ import type { Tally } from "../../model/poll.ts";
 import { pollsOf } from "../messages/polls.ts";
 import type { ExportedRoom } from "../../model/roomExport.ts";
 import type { MessageItem, StateEventItem, TimelineItem } from "../../model/timeline.ts";
+import type { MessageChange } from "../../model/messageChange.ts";
 import type { AlphornClient } from "../client.ts";
 import { serverNow } from "../serverTime.ts";
 
@@ -18,6 +19,8 @@ export interface ExportOptions {
 }
 
 const ITEMS_MAX = 200_000;
+
+type Change = Extract<MessageChange, { eventId: string }>;
 
 interface Entry {
     item: TimelineItem;
@@ -63,22 +66,24 @@ async function readEntries(client: AlphornClient, roomId: string, options: Expor
         event: options.withEvents ? messageSource.presentEvent(roomId, item.eventId ?? "") : undefined,
     });
 
-    const changed = new Set<string>();
+    const changes = new Map<string, Change[]>();
     let expiredBefore = 0;
     const stopListening = messageSource.onChange((change) => {
         if (change.roomId !== roomId) return;
         if (change.kind === "expired") expiredBefore = change.before;
-        else if (change.kind !== "missed") changed.add(change.eventId);
+        else if (change.kind !== "missed")
+            changes.set(change.eventId, [...(changes.get(change.eventId) ?? []), change]);
     });
 
     try {
         const { entries, isComplete } = await readPages(messageSource.pages(roomId), entryOf, options);
 
-        for (const eventId of changed) {
-            const before = entries.get(eventId)?.item;
-            if (before?.kind !== "message") continue;
+        for (const [eventId, { item: before }] of entries) {
+            if (before.kind !== "message" || !isOutdated(before, changes)) continue;
+            options.signal.throwIfAborted();
 
-            const now = await messageSource.load(roomId, eventId);
+            const loaded = await messageSource.load(roomId, eventId);
+            const now = loaded && (messageSource.peek(roomId, eventId) ?? loaded);
             const reactions = now?.content.type === "deleted" ? [] : before.reactions;
             if (now) entries.set(eventId, entryOf({ ...now, reactions }));
             else entries.delete(eventId);
@@ -89,6 +94,16 @@ async function readEntries(client: AlphornClient, roomId: string, options: Expor
     } finally {
         stopListening();
     }
+}
+
+/** Reading the pages also reports each old edit and deletion, which their messages have already. */
+function isOutdated({ eventId, edit, content }: MessageItem, changes: ReadonlyMap<string, Change[]>): boolean {
+    const isNew = (change: Change): boolean =>
+        change.kind === "deleted" ||
+        !edit ||
+        (change.edit.event_id !== edit.id && !(Number(change.edit.origin_server_ts) < edit.at));
+
+    return content.type !== "deleted" && [eventId, edit?.id].some((id) => changes.get(id ?? "")?.some(isNew));
 }
 
 /** Newest first, by event id. */

@@ -185,6 +185,8 @@ export class MessageSource {
             let from: string | null = null;
             do {
                 const page: MessagePage & { events: MatrixEvent[] } = await this.#fetchPage(history, from, {});
+                if (page.isUnproven) throw new Failure("offline");
+
                 open.clear();
                 for (const event of page.events) {
                     open.set(event.getId()!, event);
@@ -218,6 +220,8 @@ export class MessageSource {
         const items = events.toReversed().flatMap((event): TimelineItem[] => {
             const item = eventToItem(this.client, room, event);
             const durationMs = durations.get(event.getId()!);
+            // A deleted edit or vote does not say any more what it was.
+            if (item?.kind === "message" && held.find(event.getId()!)?.isAttachment) return [];
             if (item?.kind === "message" && keeps?.(item)) held.keep(event);
             if (item?.kind === "state-event" && durationMs)
                 return [{ ...item, change: { kind: "called", durationMs } }];

@@ -29,6 +29,13 @@ interface StoredParts {
     files?: { id: string; name: string; type: string; keepMetadata: boolean }[];
 }
 
+/** What has left the composer with this key. */
+interface Leaving {
+    key?: string;
+    draft?: Draft;
+    edit?: Edit | null;
+}
+
 function withoutCopy({ relation, ...stored }: StoredParts): StoredParts {
     if (!relation?.item.eventId) return stored;
 
@@ -59,6 +66,18 @@ export type DraftParts = ReturnType<typeof partsOf>;
 export const draftKey = (roomId: string, threadId: string | null): string =>
     threadId ? `${roomId} ${threadId}` : roomId;
 
+const roomOf = (key: string): string => key.split(" ")[0]!;
+
+/** A reply for which nothing is written yet must not capture the earlier words. */
+const joined = (earlier: Draft, later: Draft): Draft => ({
+    text: [earlier.text, later.text].filter(Boolean).join("\n"),
+    mentions: [...earlier.mentions, ...later.mentions],
+    preview: earlier.preview ?? later.preview,
+    reply: earlier.reply ?? (later.text !== "" || later.files.length > 0 ? later.reply : null),
+    urgency: earlier.urgency ?? later.urgency,
+    files: [...earlier.files, ...later.files],
+});
+
 /** Its value is the texts, by `draftKey`. */
 export class Drafts extends Store<ReadonlyMap<string, string>> {
     readonly #parts = new Map<string, DraftParts>();
@@ -70,7 +89,9 @@ export class Drafts extends Store<ReadonlyMap<string, string>> {
     #messages: Messages | null = null;
     #queue: Promise<unknown> = Promise.resolve();
     #queued = 0;
-    /** The number of messages that have left their composer, and are not in the outbox yet. */
+    /** What has left its composer, and is not in the outbox yet, oldest first. */
+    readonly #handedOver = new Set<Leaving & { done: Promise<unknown> }>();
+    /** Their number. */
     readonly leaving = new WritableStore(0);
 
     private constructor(private readonly vault: Vault) {
@@ -146,27 +167,27 @@ export class Drafts extends Store<ReadonlyMap<string, string>> {
 
     /** Returns a message to the composer, in front of what is there. */
     restore(key: string, draft: Draft): void {
-        const [parts, now] = [this.of(key), this.read(key)];
+        const [parts, whole] = [this.of(key), joined(draft, this.read(key))];
 
-        this.put(key, [draft.text, now.text].filter(Boolean).join("\n"));
-        parts.mentions.set([...draft.mentions, ...now.mentions]);
-        parts.preview.set(draft.preview ?? now.preview);
-        // A reply for which nothing is written yet must not capture these words.
-        parts.reply.set(draft.reply ?? (now.text !== "" || now.files.length > 0 ? now.reply : null));
-        parts.urgency.set(draft.urgency ?? now.urgency);
-        parts.files.set([...draft.files, ...now.files]);
+        this.put(key, whole.text);
+        parts.mentions.set(whole.mentions);
+        parts.preview.set(whole.preview);
+        parts.reply.set(whole.reply);
+        parts.urgency.set(whole.urgency);
+        parts.files.set(whole.files);
         if (parts.edit.getSnapshot()?.text === undefined) parts.edit.set(null);
     }
 
     /** Returns an edit to the composer. */
     restoreEdit(key: string, eventId: string, { text, mentions }: Draft): void {
         const parts = this.of(key);
+        const message = this.#messages?.peek(roomOf(key), eventId);
 
         parts.mentions.set([...mentions, ...parts.mentions.getSnapshot()]);
-        parts.edit.set({ eventId, text, hasOwnWords: true });
+        parts.edit.set(editOf(eventId, message ? editableText(message) : "", text));
     }
 
-    /** Ends each edit whose message is deleted or expires, unless the user has typed something of their own. */
+    /** When a message is deleted or expires, only the user's own words stay of its edit. */
     followMessages(messages: Messages): void {
         this.#messages = messages;
         for (const key of this.#parts.keys()) this.#followEdit(key);
@@ -183,17 +204,24 @@ export class Drafts extends Store<ReadonlyMap<string, string>> {
 
     /** Closing the page now would lose something. */
     get isUnsaved(): boolean {
-        return this.#queued > 0 || this.#changed.size > 0;
+        return this.#queued > 0 || this.#changed.size > 0 || this.#handedOver.size > 0;
     }
 
-    /** Keeps the stored drafts until `sending` has put a message into the outbox. */
-    handOver(sending: Promise<unknown>): void {
-        this.leaving.set(this.leaving.getSnapshot() + 1);
-        const done = sending.finally(() => this.leaving.set(this.leaving.getSnapshot() - 1));
-        this.#enqueue(() => done);
+    /** Until `sending` has put a message into the outbox, it stays stored with the draft of its composer. */
+    handOver(sending: Promise<unknown>, leaving: Leaving = {}): void {
+        const end = (): void => {
+            this.#handedOver.delete(entry);
+            if (leaving.key) this.#onChange(leaving.key);
+            this.leaving.set(this.#handedOver.size);
+        };
+        const entry = { ...leaving, done: sending.catch(logged("drafts")).finally(end) };
+
+        this.leaving.set(this.#handedOver.add(entry).size);
     }
 
     async flush(): Promise<void> {
+        await Promise.all([...this.#handedOver].map(({ done }) => done));
+
         for (const key of this.#changed) this.#onChange(key);
         await this.#queue;
     }
@@ -212,11 +240,14 @@ export class Drafts extends Store<ReadonlyMap<string, string>> {
 
         this.#editWatchers.get(key)?.stop();
         this.#editWatchers.delete(key);
-        const [messages, roomId = ""] = [this.#messages, ...key.split(" ")];
+        const [messages, roomId] = [this.#messages, roomOf(key)];
         if (!eventId || !messages) return;
 
         const check = (): void => {
-            if (isGone(messages, roomId, eventId) && !edit.getSnapshot()?.hasOwnWords) edit.set(null);
+            const { text, ownWords } = edit.getSnapshot() ?? {};
+            if (!isGone(messages, roomId, eventId) || (ownWords && text === ownWords)) return;
+
+            edit.set(ownWords ? { eventId, text: ownWords, ownWords } : null);
         };
         this.#editWatchers.set(key, { eventId, stop: messages.watch(roomId, eventId).subscribe(check) });
         check();
@@ -225,8 +256,6 @@ export class Drafts extends Store<ReadonlyMap<string, string>> {
     #onChange(key: string): void {
         this.#changed.add(key);
         this.#enqueue(async () => {
-            // After a hand-over, the emptied composer is stored by a later entry of the queue.
-            if (this.leaving.getSnapshot() > 0) return this.#onChange(key);
             if (!this.#changed.delete(key)) return;
             await this.#save(key).catch((error: unknown) => {
                 this.#changed.add(key);
@@ -245,14 +274,13 @@ export class Drafts extends Store<ReadonlyMap<string, string>> {
 
     async #save(key: string): Promise<void> {
         const { vault } = this;
-        const [text, parts] = [this.get(key), this.of(key)];
-        const files = parts.files.getSnapshot();
+        const leaving = [...this.#handedOver].filter((one) => one.key === key);
+        const { text, files, ...rest } = [...leaving.flatMap(({ draft }) => draft ?? []), this.read(key)].reduce(
+            joined,
+        );
         const stored: StoredParts = {
-            reply: parts.reply.getSnapshot(),
-            edit: parts.edit.getSnapshot(),
-            urgency: parts.urgency.getSnapshot(),
-            preview: parts.preview.getSnapshot(),
-            mentions: parts.mentions.getSnapshot(),
+            ...rest,
+            edit: this.of(key).edit.getSnapshot() ?? leaving.findLast(({ edit }) => edit)?.edit,
             files: files.map(({ file: { name, type }, ...rest }) => ({ ...rest, name, type })),
         };
         await (text ? vault.put(TEXT + key, text) : vault.remove(TEXT + key));

@@ -19,7 +19,7 @@ import { cleanName, localpart } from "../../model/names.ts";
 import { personOf } from "../events/eventToItem.ts";
 import { toFailure } from "../failures.ts";
 import type { MessageFiles } from "../media/messageFiles.ts";
-import { COPIED_FILES, DELETION, type NewEvent } from "../../continuity/outbox/item.ts";
+import { type AttachedFile, COPIED_FILES, DELETION, type NewEvent } from "../../continuity/outbox/item.ts";
 import { logged } from "../../model/failureLog.ts";
 import type { SessionOutbox } from "./outbox.ts";
 import type { Keyring } from "../keyring/keyring.ts";
@@ -33,7 +33,7 @@ import { foldCase, spellingsOf, startPatternOf } from "../../model/folding.ts";
 export interface Outgoing {
     type: string;
     content: Content;
-    file?: { name: string; blob: Blob; thumbnail: Blob | null };
+    file?: { name: string; blob: Blob; thumbnail: Blob | null; isOriginal?: boolean };
 }
 
 type Text = Pick<MessageInput, "text" | "mentions" | "reply" | "preview">;
@@ -81,7 +81,9 @@ export class Messages {
         times: Pick<NewEvent, "createdAt" | "sendAt">,
     ): Promise<void> {
         const thread = threadId ? this.#threadPosition(roomId, threadId) : null;
-        const attachments = file ? [{ part: "file", name: file.name, blob: file.blob }] : [];
+        const attachments: AttachedFile[] = file
+            ? [{ part: "file", name: file.name, blob: file.blob, isOriginal: file.isOriginal }]
+            : [];
         if (file?.thumbnail) attachments.push({ part: "thumbnail", name: file.name, blob: file.thumbnail });
 
         const whole = inContext(content, { reply, thread, urgency, me: this.#me });

@@ -45,7 +45,9 @@ export class ReadingPlace {
     }
 
     /** Returns the events up to which the mark may move. `isKnown`: the search for the first unread message has ended. */
-    onSeen(eventIds: readonly string[], unread: readonly HeldEvent[], isKnown: boolean): string[] {
+    onSeen(eventIds: readonly string[], all: readonly HeldEvent[], isKnown: boolean): string[] {
+        const isLocked = ({ event }: HeldEvent): boolean => event.isDecryptionFailure();
+        const unread = all.filter((held) => !isLocked(held));
         this.top = eventIds[0];
         this.isLineFixed = true;
 
@@ -72,7 +74,10 @@ export class ReadingPlace {
         const stop = this.firstSkipped(unread);
         const before = stop ? unread.slice(0, unread.indexOf(stop)) : unread;
         const read = before.filter((held) => held === this.#reached || eventIds.includes(held.id));
-        this.#reached = read.at(-1);
+
+        // Messages without their key take one line, so passing that line is not reading them.
+        const firstLocked = all.findIndex(isLocked);
+        this.#reached = read.findLast((held) => firstLocked === -1 || all.indexOf(held) < firstLocked);
 
         return [...(stop ? [] : eventIds), ...read.map(({ id }) => id)];
     }

@@ -256,9 +256,8 @@ export class Timeline extends Store<TimelineView> {
 
         const corrected = reading.markEditsSeen(history, scope, eventIds);
         const before = unread.of(history).unread.filter((held) => held.isSeen).length;
-        const readable = this.#unread().filter(({ event }) => !event.isDecryptionFailure());
         const isKnown = ["known", "beyond"].includes(unread.knowledgeOf(history, scope));
-        const seen = new Set(this.#place.onSeen(eventIds, readable, isKnown));
+        const seen = new Set(this.#place.onSeen(eventIds, this.#unread(), isKnown));
 
         // A mention is done with when it was seen, even if the mark cannot move that far yet.
         if (unread.of(history).unread.filter((held) => held.isSeen).length > before) history.onChange("events");

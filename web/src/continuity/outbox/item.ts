@@ -54,6 +54,8 @@ export interface Attachment {
     size: number;
     /** The key and counter, so that every attempt encrypts to the same bytes, and can continue the last one. */
     secret?: number[];
+    /** A photo or video that the user sends with its metadata. */
+    isOriginal?: boolean;
 }
 
 /** A file of a message. `part`: "file" for the file itself, "thumbnail" for its preview. */
@@ -61,6 +63,7 @@ export interface AttachedFile {
     part: string;
     name: string;
     blob: Blob;
+    isOriginal?: boolean;
 }
 
 /** A part without bytes. It stands for the files that the content refers to, which the server copies. */

@@ -236,9 +236,8 @@ export class Outbox extends Store<OutboxView> {
             ...event,
             txnId: this.#dependencies.id(),
             order: 0,
-            attachments: files.map(({ part, name, blob }) => ({
-                part,
-                name,
+            attachments: files.map(({ blob, ...file }) => ({
+                ...file,
                 type: blob.type,
                 size: blob.size,
                 secret: [...crypto.getRandomValues(new Uint8Array(FILE_SECRET_BYTES))],

@@ -6,6 +6,7 @@ import { serverNow } from "../../client/serverTime.ts";
 import { IconButton } from "../../design/Button.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { type Place, wordsOf } from "../../model/draft.ts";
+import { joinedLines } from "../../model/plainText.ts";
 import { OUTBOX_ID, relationsOf } from "../../model/sendingMarks.ts";
 import { upcomingTime } from "../../model/time.ts";
 import { useClient } from "../ClientContext.ts";
@@ -13,6 +14,8 @@ import { showError } from "../showError.ts";
 import { type Action, anchorAt, overlay } from "../timeline/overlays.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { editUnsent, takeBack, type Unsent, unsentEvent, unsentScheduled } from "../takeBack.ts";
+
+const PREVIEW_MAX = 200;
 
 interface Scheduled extends Unsent {
     id: string;
@@ -33,9 +36,13 @@ export default function ScheduledList({ roomId, threadId }: Place) {
     );
     const all: Scheduled[] = [
         ...onServer.flatMap((one) => (one.refusal ? [] : { ...one, ...unsentScheduled(scheduled, one) })),
-        ...onDevice.flatMap((one) =>
-            one.sendAt ? { ...unsentEvent(client, one), id: one.txnId, sendAt: one.sendAt, isOnDevice: true } : [],
-        ),
+        ...onDevice.flatMap(({ sendAt, ...one }) => {
+            const unsent = unsentEvent(client, one);
+            // It can reach the server while its menu is open.
+            const cancel = async (): Promise<boolean> => (await unsent.cancel()) || scheduled.withdraw(one.txnId);
+
+            return sendAt ? { ...unsent, cancel, id: one.txnId, sendAt, isOnDevice: true } : [];
+        }),
     ].filter((one) => one.roomId === roomId && (!threadId || relationsOf(one.content ?? {}).thread === threadId));
 
     if (all.length === 0) return null;
@@ -84,7 +91,7 @@ function Row({ one }: { one: Scheduled }) {
                 <div className="ell">
                     <b>{t("composer.sendsAt", { time })}</b>{" "}
                     <span className="dim" dir="auto">
-                        {wordsOf(one.content ?? {})}
+                        {joinedLines(wordsOf(one.content ?? {}), PREVIEW_MAX)}
                     </span>
                 </div>
                 {one.isOnDevice && <span className="xs dim">{t("composer.notScheduledYet")}</span>}

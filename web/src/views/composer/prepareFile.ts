@@ -20,18 +20,20 @@ export interface UploadableFile extends PreparedFile {
     /** The file without its metadata. */
     blob: Blob;
     thumbnail: Blob | null;
+    /** The user has chosen to keep them. */
+    isOriginal?: boolean;
 }
 
 export function fileMessage(
     name: string,
-    { blob, thumbnail, ...prepared }: UploadableFile,
+    { blob, thumbnail, isOriginal, ...prepared }: UploadableFile,
     caption: Content | null,
 ): Outgoing {
     const safe = safeFileName(name);
     return {
         type: "m.room.message",
         content: fileContent(safe, prepared, caption),
-        file: { name: safe, blob, thumbnail },
+        file: { name: safe, blob, thumbnail, isOriginal },
     };
 }
 
@@ -191,7 +193,7 @@ export async function prepareFile(file: File, original = false): Promise<Uploada
         thumbnail: null,
         blob,
     };
-    if (original) return plain;
+    if (original) return { ...plain, isOriginal: true };
     try {
         if (/^image\/(png|jpeg|gif|webp|avif|bmp)$/.test(file.type)) return await image(file, understood);
         if (file.type.startsWith("video/")) return await video(blob);

@@ -22,6 +22,8 @@ const CAPTION_MAX = 3_000;
 /** The server sends the parts of a scheduled text in this order. */
 const PART_INTERVAL_MS = 1_000;
 
+const NOTHING: Draft = { text: "", mentions: [], reply: null, urgency: null, preview: null, files: [] };
+
 interface Options {
     /** Sent instead of a text or files. */
     message?: Outgoing;
@@ -56,17 +58,25 @@ export function sendDraft(client: AlphornClient, place: Place, draft: Draft, opt
     });
     leaving.set(roomId, all);
 
-    client.drafts.handOver(sending);
+    client.drafts.handOver(sending, { key, draft: left });
     client.drafts.remove(key, draft);
     if (options.sendAt === undefined) client.timeline(roomId, threadId).showOwnMessage();
     return sending;
 }
 
-/** Sends something that is not typed into the composer. The text and the files there remain. */
+/** Sends something that is not typed into the composer. The text and the files there remain, with their reply and urgency. */
 export function sendMessage(client: AlphornClient, place: Place, message: Outgoing): Promise<void> {
-    const draft = client.drafts.read(draftKey(place.roomId, place.threadId));
+    const key = draftKey(place.roomId, place.threadId);
+    const [{ text, files, reply, urgency }, parts] = [client.drafts.read(key), client.drafts.of(key)];
+    // An edit hides the rest of the draft.
+    if (parts.edit.getSnapshot()) return sendDraft(client, place, NOTHING, { message });
 
-    return sendDraft(client, place, { ...draft, text: "", mentions: [], preview: null, files: [] }, { message });
+    const sending = sendDraft(client, place, { ...NOTHING, reply, urgency }, { message });
+    if (text.trim() !== "" || files.length > 0) {
+        parts.reply.set(reply);
+        parts.urgency.set(urgency);
+    }
+    return sending;
 }
 
 function inTime(earlier: Promise<unknown>): Promise<unknown> {

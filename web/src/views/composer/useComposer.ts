@@ -86,7 +86,7 @@ export function useComposer(timeline: Timeline, field: RefObject<HTMLTextAreaEle
         if (typeof result === "string")
             return void toasts.show({ title: t(result === "long" ? "composer.editLong" : errorMessage(result)) });
 
-        client.drafts.handOver(result);
+        client.drafts.handOver(result, { key, edit });
         parts.edit.set(null);
     };
     const keepAsDraft = (): void => {

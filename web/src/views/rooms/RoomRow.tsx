@@ -7,6 +7,7 @@ import { Button } from "../../design/Button.tsx";
 import { Name } from "../../design/Name.tsx";
 import { toasts } from "../../design/Toasts.tsx";
 import { useStore } from "../../design/useStore.ts";
+import { joinedLines } from "../../model/plainText.ts";
 import { useClient } from "../ClientContext.ts";
 import { Link } from "../Link.tsx";
 import { MxcAvatar } from "../MxcAvatar.tsx";
@@ -117,7 +118,7 @@ function PreviewLine({ room, current }: { room: RoomSummary; current: boolean })
     if (draft && !current) {
         return (
             <>
-                <span className="draft">{t("rooms.draft")}</span> <bdi>{draft.slice(0, 120)}</bdi>
+                <span className="draft">{t("rooms.draft")}</span> <bdi>{joinedLines(draft, 120)}</bdi>
             </>
         );
     }

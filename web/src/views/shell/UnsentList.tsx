@@ -1,5 +1,6 @@
 /** What signing out would delete. */
 import type { AlphornClient } from "../../client/client.ts";
+import { joinedLines } from "../../model/plainText.ts";
 import { Name } from "../../design/Name.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
@@ -37,7 +38,7 @@ export function UnsentList() {
                 <p key={index} className="ell">
                     <Name of={rooms.find(key.split(" ")[0]!)?.name ?? ""} className="b" />{" "}
                     {isOnItsWay && <span className="tag">{t("timeline.sending")}</span>}{" "}
-                    <bdi>{isDeletion ? t("composer.deletion") : text.slice(0, 100)}</bdi>
+                    <bdi>{isDeletion ? t("composer.deletion") : joinedLines(text, 100)}</bdi>
                 </p>
             ))}
         </>
