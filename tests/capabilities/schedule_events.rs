@@ -99,6 +99,23 @@ async fn the_text_of_a_cancelled_message_is_deleted_from_the_disk() {
 }
 
 #[tokio::test]
+async fn a_message_is_readable_only_if_its_cancellation_was_refused() {
+    let server = Server::start().await;
+    let anna = server.register("anna").await;
+    let room = anna.create_room(json!({})).await;
+
+    for round in 0..20 {
+        let body = format!("order {round}");
+        let event = schedule_message(&anna, &room, &body).await;
+        let act = async |action: &str| server.post(&format!("{event}/{action}"), json!({})).await;
+        let (_, cancellation) = tokio::join!(act("send"), act("cancel"));
+
+        let is_readable = anna.messages(&room).await.iter().any(|one| one["content"]["body"] == body);
+        assert_eq!(is_readable, cancellation.status != 200, "{body}");
+    }
+}
+
+#[tokio::test]
 async fn a_refused_message_stays_listed_until_its_author_dismisses_it() {
     let mut server = Server::builder().moving_clock().start().await;
     let (anna, ben) = (server.register("anna").await, server.register("ben").await);

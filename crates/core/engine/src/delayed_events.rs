@@ -105,13 +105,14 @@ impl Engine {
                 self.send_delayed_event(&scheduled).await
             }
             (DelayedEventStatus::Scheduled(scheduled), DelayedEventAction::Cancel) => {
-                self.end_delayed_event(&scheduled.user, id, false).await
+                let is_sent = self.end_delayed_event(&scheduled.user, id, false).await?;
+                if is_sent { Err(not_found()) } else { Ok(()) }
             }
             // Whoever had the device knows the id, and must not be able to hide what happened.
             (DelayedEventStatus::Ended { user: owner, has_failed: true, .. }, DelayedEventAction::Cancel)
                 if user.is_some() =>
             {
-                self.end_delayed_event(&owner, id, false).await
+                self.end_delayed_event(&owner, id, false).await.map(drop)
             }
             (DelayedEventStatus::Scheduled(scheduled), DelayedEventAction::Restart) => {
                 self.restart_delay(&scheduled).await
@@ -145,11 +146,21 @@ impl Engine {
             self.check_device_may_send(scheduled).await?;
         }
         let transaction = Transaction { user: user.clone(), device: device.clone(), id: id.clone() };
-        let event = NewEvent::new(user, event_type.clone(), state_key.clone(), content.clone());
+        let event = NewEvent::new(user.clone(), event_type.clone(), state_key.clone(), content.clone());
         let event =
             NewEvent { transaction: Some(transaction), sticky_ms: scheduled.event.sticky_ms, ..event };
-        self.room(room).execute(RoomCommand::Event(event)).await?;
-        self.end_delayed_event(&scheduled.user, id, true).await
+        let target = self.room(room).execute(RoomCommand::Event(event)).await?.event_id;
+
+        let is_cancelled = !self.end_delayed_event(&scheduled.user, id, true).await?;
+        if !is_cancelled || state_key.is_some() || ends_call(event_type, content) {
+            return Ok(());
+        }
+
+        // The room and the user decide separately. Its author has been told that the message is cancelled.
+        let further = serde_json::Map::new();
+        let deletion = RoomCommand::Redact { sender: user, target, reason: None, further, transaction: None };
+        self.room(room).execute(deletion).await?;
+        Err(not_found())
     }
 
     /// Refuses events of accounts that were locked, suspended or deactivated after they scheduled them.
@@ -173,17 +184,20 @@ impl Engine {
         Ok(())
     }
 
-    /// Ends an event that is scheduled or has failed, and removes its content.
-    async fn end_delayed_event(&self, user: &str, id: &str, sent: bool) -> Result<(), Refusal> {
+    /// Ends an event that is scheduled or has failed, and removes its content. Returns whether it has ended as sent, which
+    /// another caller may have decided first.
+    async fn end_delayed_event(&self, user: &str, id: &str, sent: bool) -> Result<bool, Refusal> {
         let id = id.to_owned();
         self.ephemeral().forget_delay(&id);
         self.decide(Aggregate::User(user.to_owned()), move |reader| -> Result<_, ReadError> {
-            let is_open = matches!(
-                reader.delayed_event(&id)?,
-                Some(DelayedEventStatus::Scheduled(_) | DelayedEventStatus::Ended { has_failed: true, .. })
-            );
-            let fact = DelayedEventFact::Ended { id: id.clone(), sent, error: None };
-            Ok((Vec::from_iter(is_open.then_some(Fact::DelayedEvent(fact))), ()))
+            Ok(match reader.delayed_event(&id)? {
+                None => (Vec::new(), sent),
+                Some(DelayedEventStatus::Ended { sent, has_failed: false, .. }) => (Vec::new(), sent),
+                Some(_) => {
+                    let fact = DelayedEventFact::Ended { id: id.clone(), sent, error: None };
+                    (vec![Fact::DelayedEvent(fact)], sent)
+                }
+            })
         })
         .await
     }

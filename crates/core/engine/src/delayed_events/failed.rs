@@ -130,7 +130,9 @@ impl Engine {
 
         for (expired, ScheduledEvent { user, event, .. }) in &page {
             match expired {
-                Some(Expired::Entry) => self.end_delayed_event(user, &event.id, false).await?,
+                Some(Expired::Entry) => {
+                    self.end_delayed_event(user, &event.id, false).await?;
+                }
                 Some(Expired::Content) => {
                     let fact = Fact::DelayedEvent(DelayedEventFact::ContentExpired { id: event.id.clone() });
                     self.append_facts(Aggregate::User(user.clone()), vec![fact]).await?;
