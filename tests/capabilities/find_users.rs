@@ -61,6 +61,25 @@ async fn users_in_shared_or_public_rooms_are_found_by_parts_of_their_names() {
 }
 
 #[tokio::test]
+async fn a_whole_username_finds_a_user_without_a_shared_room() {
+    let server = Server::start().await;
+    let (alice, hidden) = (server.register("alice").await, server.register("hidden").await);
+    let find = async |term: &str| {
+        let body = json!({"search_term": term, "io.alphorn.by_username": true});
+        let response = alice.post("/_matrix/client/v3/user_directory/search", body).await.expect_ok();
+        response["results"][0]["user_id"].clone()
+    };
+
+    for term in ["Hidden", "@hidden", &hidden.user_id] {
+        assert_eq!(find(term).await, hidden.user_id, "{term}");
+    }
+    for term in ["hid", "@hidden:elsewhere.example"] {
+        assert_eq!(find(term).await, Value::Null, "{term}");
+    }
+    assert_eq!(search_users(&alice, "hidden").await, Vec::<String>::new());
+}
+
+#[tokio::test]
 async fn users_who_share_a_room_see_each_others_presence() {
     let server = Server::start().await;
     let alice = server.register("alice").await;

@@ -36,12 +36,14 @@ describe("text files", () => {
             [
                 ["Name", 'a;"b"'],
                 ["=1+1", "+41 44 555 01 02"],
+                ["3E1", "12"],
             ],
             ";",
         );
         expect(parseTable(text.slice(1)).map(({ cells }) => cells)).toEqual([
             ["Name", 'a;"b"'],
             ["'=1+1", "+41 44 555 01 02"],
+            ["'3E1", "12"],
         ]);
     });
 });

@@ -40,7 +40,7 @@ function server() {
     const sdk = {
         getDomain: () => "x",
         getUserId: () => "@me:x",
-        searchUserDirectory: vi.fn(async () => ({ results: [{ user_id: "@kowalczyk:x" }] })),
+        http: { authedRequest: async () => ({ results: [{ user_id: "@kowalczyk:x" }] }) },
         getProfileInfo: vi.fn(async (id: string) => (id === "@carla:x" ? {} : Promise.reject(new Error("unknown")))),
     };
     const sites = new WritableStore(null);

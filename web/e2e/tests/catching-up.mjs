@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { say, signIn } from "../harness.mjs";
 import { FIELD, inspect } from "../writing.mjs";
-import { expect, settled } from "../signs.mjs";
+import { drawn, expect, settled } from "../signs.mjs";
 import { act } from "./messages.mjs";
 
 const ENCRYPTION = { type: "m.room.encryption", content: { algorithm: "m.megolm.v1.aes-sha2" } };
@@ -298,7 +298,9 @@ export const tests = {
         await row(page, "Ward 4B").click();
         await expect(page.locator(".to-end")).toHaveText(/^(9|10)\d unread$/);
         await expect.poll(() => late.length).toBe(3);
-        const tops = async () => [await topOf(message(page, "heparin")), await topOf(message(page, "dressing"))];
+        // Between two frames, rows can have their estimated heights.
+        const tops = () =>
+            drawn(page).then(() => Promise.all(["heparin", "dressing"].map((word) => topOf(message(page, word)))));
         const before = await tops();
 
         for (const route of late) await route.continue();

@@ -12,6 +12,8 @@ import { logged } from "../../model/failureLog.ts";
 const ENCRYPTION = { type: "m.room.encryption", state_key: "", content: { algorithm: "m.megolm.v1.aes-sha2" } };
 const TYPING_MS = 20_000;
 
+type DirectoryResponse = Awaited<ReturnType<MatrixClient["searchUserDirectory"]>>;
+
 export interface DirectoryUser {
     id: string;
     name: string;
@@ -79,7 +81,10 @@ export class RoomActions {
     async searchUsers(words: string): Promise<DirectoryUser[]> {
         const term = words.trim();
         if (term === "") return [];
-        const { results } = await this.client.searchUserDirectory({ term, limit: 20 }).catch(() => ({ results: [] }));
+        const body = { search_term: term, limit: 20, "io.alphorn.by_username": true };
+        const { results } = await request<DirectoryResponse>(this.client, "POST", "/user_directory/search", body).catch(
+            () => ({ results: [] }),
+        );
         const found = results.map((one) => ({
             id: one.user_id,
             name: one.display_name ?? one.user_id,

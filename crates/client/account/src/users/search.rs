@@ -21,6 +21,9 @@ const CANDIDATES_MAX: usize = 1_000;
 pub(super) struct Body {
     search_term: String,
     limit: Option<u64>,
+    /// Also finds the user with exactly this username. Their profile says the same, but has the name in its address.
+    #[serde(default, rename = "io.alphorn.by_username")]
+    by_username: bool,
 }
 
 #[derive(Serialize)]
@@ -53,8 +56,21 @@ pub(super) async fn post(
     let find_everyone = app.finds_everyone();
     let user = client.user.to_string();
     let engine = app.engine().clone();
+    let named = format!("@{}:{}", term.to_lowercase(), engine.server_name());
+    let is_elsewhere =
+        body.search_term.contains(':') && !body.search_term.trim().eq_ignore_ascii_case(&named);
+    let named = (body.by_username && !is_elsewhere).then_some(named);
     let response = engine.read(move |reader| {
         let mut response = search(reader, &user, &search_words, limit, find_everyone)?;
+        if let Some(named) = named
+            && reader.account(&named)?.is_some_and(|account| !account.deactivated)
+            && !has_moved(reader, &named)?
+        {
+            response.results.retain(|found| found.user_id != named);
+            response.results.insert(0, search_result(reader, named)?);
+            response.limited |= response.results.len() > limit;
+            response.results.truncate(limit);
+        }
         if app.federation().is_some() {
             let (users, is_limited) =
                 remote::search(reader, &app, &user, &search_words, limit - response.results.len())?;

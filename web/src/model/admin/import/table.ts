@@ -113,7 +113,9 @@ function quotedCell(text: string, start: number, separator: string): Cell | null
 export function formatTable(rows: readonly (readonly string[])[], separator: string): string {
     const cell = (text: string): string => {
         // Spreadsheet programs would calculate these as formulas.
-        const safe = /^[=+\-@\t]/.test(text) && !/^\+?[\d ()/.-]+$/.test(text) ? `'${text}` : text;
+        const isFormula = /^[=+\-@\t]/.test(text) && !/^\+?[\d ()/.-]+$/.test(text);
+        // And they would make a number or a date of the wards "3E1", "007" and "3-4".
+        const safe = isFormula || /^(0\d+|\d+([e.,:/-]\d+)+)$/i.test(text) ? `'${text}` : text;
         return /["\r\n;,\t]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;
     };
     return `\ufeff${rows.map((row) => row.map(cell).join(separator)).join("\r\n")}\r\n`;
