@@ -7,6 +7,7 @@ import { dirname, join } from "node:path";
 import { offlineReady, say, signIn, until } from "../harness.mjs";
 import { atWork, attach, choose, download, FIELD, inspect, open } from "../writing.mjs";
 import { letTimePass, saved } from "../signs.mjs";
+import { accessible } from "./accessibility.mjs";
 
 const SEED = process.env.E2E_SEED ?? "1";
 const SENDING = /\/send\/|\/_matrix\/media\//;
@@ -163,7 +164,7 @@ export const tests = {
         await page.waitForSelector('.msg:has-text("Others can read it until")');
         await accountMenu(page, "Sign out");
         await page.waitForSelector('.dlg:has-text("1 message that you deleted or took back may still be readable")');
-        await inspect(page, "unsent-deletion");
+        await accessible(page, "the warning about a deletion");
         await page.click('.dlg button:has-text("Stay signed in")');
         await page.context().setOffline(false);
         await until("the first is deleted", async () => (await readable()).join() === "Wrong patient two");
