@@ -144,7 +144,7 @@ export const tests = {
             await a.click('.cmp button[aria-label="Send later"]');
             await choose();
             await a.click('.dlg footer button:has-text("Schedule")');
-            await a.waitForSelector(`.scheduled li:has-text("${text}")`);
+            await a.waitForSelector(`.scheduled li:has-text("${text}"):not(:has-text("Only on this device"))`);
             assert.equal(await a.inputValue(".cmp textarea"), "");
         };
         await schedule("Shift plan for Monday", () => a.click('.dlg .chip:has-text("In 1 hour")'));

@@ -36,13 +36,18 @@ function useRefused(): Refused[] {
     const isUpToDate = useStore(client.isUpToDate);
     useEffect(() => void (isUpToDate && scheduled.refresh()), [scheduled, isUpToDate]);
 
+    // The server only says that it is forbidden.
+    const rooms = useStore(client.rooms);
+    const reasonOf = ({ roomId, refusal }: { roomId: string; refusal: string | null }): string =>
+        t(errorMessage(refusal === "forbidden" && !rooms.some(({ id }) => id === roomId) ? "not-member" : refusal));
+
     const ofOutbox = useStore(client.outbox)
         .filter(({ state }) => state === "refused")
         .map((one) => ({
             ...unsentEvent(client, one),
             id: one.txnId,
             at: one.sendAt ?? one.createdAt,
-            reason: t(errorMessage(one.refusal)),
+            reason: reasonOf(one),
             deletes: one.type === DELETION ? String(one.content.redacts) : undefined,
             retry: () => void client.outbox.retry(one.txnId).catch(showError),
         }));
@@ -52,7 +57,7 @@ function useRefused(): Refused[] {
             ...unsentScheduled(scheduled, one),
             id: one.id,
             at: one.sendAt,
-            reason: t(one.refusal === "signed-out" ? "composer.schedulerSignedOut" : errorMessage(one.refusal)),
+            reason: one.refusal === "signed-out" ? t("composer.schedulerSignedOut") : reasonOf(one),
         }));
 
     return [...ofOutbox, ...ofServer].sort((one, other) => one.at - other.at);
@@ -101,7 +106,9 @@ function Entry({ one, onEdit }: { one: Refused; onEdit: () => void }) {
     return (
         <li>
             <p>
-                <Name of={name} className="b" /> <span className="sm dim">{exactTime(one.at, language)}</span>
+                <Name of={name} className="b" />
+                <br />
+                <span className="sm dim">{exactTime(one.at, language)}</span>
             </p>
             <p className="words" dir="auto">
                 {one.deletes ? <Undeleted roomId={one.roomId} eventId={one.deletes} /> : words}
