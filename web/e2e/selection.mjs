@@ -112,6 +112,7 @@ const IN_FULL = [
     "templates.mjs",
     "unlocking.mjs unlocking: a shared computer locks",
     "working-day.mjs a pasted table",
+    "writing.mjs a dose below",
     "writing.mjs the longest",
 ];
 // Each other file has a test in `--full`, which `harness.test.mjs` checks.

@@ -1,8 +1,7 @@
 // @vitest-environment jsdom
 // A message means the same wherever it is shown.
-import { readFileSync } from "node:fs";
 import { act } from "react";
-import { beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { beforeAll, expect, test, vi } from "vitest";
 import { previewOf } from "../src/client/events/preview.ts";
 import { searchDocOf } from "../src/client/search/searchDoc.ts";
 import { language, t } from "../src/i18n/i18n.ts";
@@ -97,11 +96,7 @@ test("previews and search results keep directions and strokes", () => {
     expect(searchDocOf("!a", message)?.text).toBe(`${HEBREW}\n1̶0̶ 5`);
 });
 
-test("every block of a message chooses the direction for each line", async () => {
-    const style = document.createElement("style");
-    style.textContent = ["design/base.css", "views/timeline/timeline.css"]
-        .map((path) => readFileSync(`src/${path}`, "utf8"))
-        .join("\n");
+test("every run of text in a message is in an element that gives each line its direction", async () => {
     const lines = `${HEBREW}<br>1 - 0 - 2`;
     const html = `${lines}<p>${lines}</p><ul><li>${lines}</li></ul><blockquote>${lines}</blockquote><pre>${lines}</pre>
         <table><tr><th>${lines}</th><td>${lines}</td></tr></table><h2>${lines}</h2><div>${lines}</div>`;
@@ -111,11 +106,9 @@ test("every block of a message chooses the direction for each line", async () =>
             <MessageText body={`${HEBREW}\n1 - 0 - 2`} html={null} />
         </>,
     );
-    document.body.append(style, page);
-    onTestFinished(() => style.remove());
 
-    const blocks = [...page.querySelectorAll(".plain, :has(> br)")];
-    expect(blocks.map((block) => getComputedStyle(block).unicodeBidi)).toEqual(Array(10).fill("plaintext"));
+    const runs = [...page.querySelectorAll("span.lines")].map((run) => run.textContent.replace("\n", ""));
+    expect(runs).toEqual(Array(10).fill(`${HEBREW}1 - 0 - 2`));
 });
 
 const file = (mime: string, url = "a"): FileInfo => ({ name: "ward", mime, sizeBytes: 1, url, encrypted: null });

@@ -1,5 +1,5 @@
 /** What a timeline marks as read when there are corrections, and after jumps. */
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { Timeline, type TimelineParts } from "../src/client/timeline/timeline.ts";
 import { CALL_NOTIFICATION } from "../src/model/callDuration.ts";
 import { WritableStore } from "../src/model/store.ts";
@@ -80,6 +80,26 @@ test("going to a correction first leaves the new messages unread, and offers the
     await expect.poll(() => timeline.getSnapshot().unread.isSkipped).toBe(true);
     timeline.jumpToFirstUnread();
     await expect.poll(() => timeline.getSnapshot().scrollTarget).toMatchObject({ kind: "unread", eventId: "$21" });
+});
+
+test("a correction that was seen stays so on this device, although unread messages keep the mark before it", async () => {
+    const stored = new Map<string, string>();
+    vi.stubGlobal("localStorage", { getItem: stored.get.bind(stored), setItem: stored.set.bind(stored) });
+    onTestFinished(() => void vi.unstubAllGlobals());
+    const load = async () => {
+        const room = new FakeRoom();
+        room.fill(40);
+        room.edit("$2", "2500 IU");
+        await room.sync(100, "$19");
+
+        return room;
+    };
+
+    const timeline = await open(await load());
+    await timeline.jumpTo("$2");
+    timeline.markSeen(ids(0, 6));
+
+    expect(news(await load())).toEqual({ total: 20, corrected: [] });
 });
 
 test("an edit that was made before its message was read is no correction", async () => {

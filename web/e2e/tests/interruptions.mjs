@@ -272,7 +272,9 @@ export const tests = {
         await page.waitForSelector('.refused-bar:has-text("3 messages")');
         await inspect(page, "refused-bar");
         await page.click('.refused-bar button:has-text("Show")');
-        await page.waitForSelector('.refused-list li:has-text("Give 5 mg"):has-text("Edit not sent: You are no longer a member")');
+        await page.waitForSelector(
+            '.refused-list li:has-text("Give 5 mg"):has-text("Edit not sent: You are no longer a member")',
+        );
         await page.waitForSelector('.refused-list li:has-text("Not deleted: You")');
         await inspect(page, "refused-list");
         await page.click(

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { readFileSync } from "node:fs";
 import { crc32 } from "node:zlib";
+import { expect } from "../signs.mjs";
 import { accessible } from "./accessibility.mjs";
 import { act } from "./admin.mjs";
 import { conversation } from "./talking.mjs";
@@ -86,6 +87,15 @@ export const tests = {
         await lookAtBothWidths(o, "erase");
         await act(o, "Erase for good");
         await o.waitForSelector('[role=status]:has-text("Erased on")');
+
+        // The name leaves a device that has known it.
+        await o.click('nav.rail a:has-text("Chats")');
+        await o.click(".rrow");
+        for (const next of [() => o.reload(), () => {}]) {
+            await o.waitForSelector('.msg:has-text("deleted")');
+            await expect(o.locator(".tl")).not.toContainText("Anna Meier");
+            await next();
+        }
 
         // A new device receives the erased messages.
         const c = await browser.visit(server);

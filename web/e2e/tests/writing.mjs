@@ -19,7 +19,42 @@ async function inRoom({ server, browser }) {
     return { page, sent };
 }
 
+/** Runs in the page. Returns the digits of an element as they stand on the screen, from left to right. */
+function digitsAsShown(element) {
+    const [walker, found] = [document.createTreeWalker(element, NodeFilter.SHOW_TEXT), []];
+
+    for (let node = walker.nextNode(); node; node = walker.nextNode()) {
+        for (const { 0: digit, index } of node.data.matchAll(/\d/g)) {
+            const range = new Range();
+            range.setStart(node, index);
+            range.setEnd(node, index + 1);
+            found.push({ digit, x: range.getBoundingClientRect().x });
+        }
+    }
+    return found
+        .toSorted((one, other) => one.x - other.x)
+        .map(({ digit }) => digit)
+        .join("");
+}
+
 export const tests = {
+    "a dose below a line in Hebrew is not reversed": async (world) => {
+        const { page } = await inRoom(world);
+
+        for (const [index, start] of [
+            "מינון יומי",
+            "**מינון** יומי",
+            "- מינון\n- יומי\n",
+            "> מינון\n> יומי",
+        ].entries()) {
+            await page.fill(".cmp textarea", `${start}\n1 - 0 - 2`);
+            await page.press(".cmp textarea", "Enter");
+
+            const text = page.locator(".msg[data-event] :is(.plain, .html)").nth(index);
+            assert.equal(await text.evaluate(digitsAsShown), "102", start);
+        }
+    },
+
     "typing after using menus, reactions and messages continues in the message field": async (world) => {
         const { page, sent } = await inRoom(world);
         await page.click('.cmp button[aria-label="Attach"]');

@@ -161,7 +161,7 @@ export function plainText(body: string, html: unknown): string {
     return (hasMeaningfulMarkup(html) && textOfHtml(html)) || body;
 }
 
-const RIGHT_TO_LEFT = /[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc\u{10800}-\u{10fff}\u{1e800}-\u{1efff}]/u;
+export const RIGHT_TO_LEFT = /[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc\u{10800}-\u{10fff}\u{1e800}-\u{1efff}]/u;
 
 /**
  * Joins lines, and shortens them to `most` characters. Each keeps its own direction: after a line in Hebrew, "1 - 0 - 2"

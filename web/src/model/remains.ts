@@ -22,6 +22,8 @@ export const REMOVED = "io.alphorn.removed";
 const REPLACED = "io.alphorn.replaced";
 
 const REDACTION = "m.room.redaction";
+const MEMBER = "m.room.member";
+const PROFILE = ["displayname", "avatar_url"];
 const ENCRYPTED = "m.room.encrypted";
 const RELATION = "m.relates_to";
 /** These can still count after an edit. A request for approval stays what was asked. */
@@ -140,8 +142,9 @@ export class RoomChanges {
 /** Returns the event itself if all of it remains. */
 export function remainsOf(event: StoredEvent, changes: RoomChanges): StoredEvent {
     const id = event.event_id;
-    // Only the server knows which fields of a deleted state event are preserved.
-    if (typeof id !== "string" || isState(event)) return event;
+    if (typeof id !== "string") return event;
+    // Only the server knows which fields of other deleted state events are preserved.
+    if (isState(event)) return event.type === MEMBER ? remainsOfMember(event, changes) : event;
     if (event.type === REMOVED)
         return isReplaced(event) && changes.isGone(editedBy(event) ?? "") ? placeholderOf(event) : event;
 
@@ -190,8 +193,9 @@ export function isFileGone(url: string, { eventId, sender, at, edit }: FileOwner
     return !JSON.stringify(latest.content).includes(`/${mediaId}"`);
 }
 
-/** The event on whose changes this one depends, or that it changes: what it deletes, what it edits, or its bundled edit. */
+/** The event on whose changes this one depends, or that it changes: what it deletes, edits or replaces, or its bundled edit. */
 export function targetOf(event: StoredEvent): string | null {
+    if (event.type === MEMBER) return (fieldsOf(event.unsigned).replaces_state as string | undefined) ?? null;
     if (isState(event) || event.type === REMOVED) return null;
 
     const isRedaction = event.type === REDACTION;
@@ -207,6 +211,28 @@ export function expiringTimeOf(event: StoredEvent): number | null {
     const canExpire = event.type === REDACTION ? hasReason(event) : event.type !== REMOVED;
 
     return canExpire && !isState(event) && typeof event.origin_server_ts === "number" ? event.origin_server_ts : null;
+}
+
+/** A membership has a copy of the one before it, and somebody who has left is shown with the name of that. */
+function remainsOfMember(event: StoredEvent, changes: RoomChanges): StoredEvent {
+    const isPreviousGone = changes.isDeleted(targetOf(event) ?? "");
+    const isGone = changes.isDeleted(event.event_id as string);
+    if (!isPreviousGone && !isGone) return event;
+
+    const [unsigned, { membership }] = [fieldsOf(event.unsigned), fieldsOf(event.content)];
+    const hasLeft = membership === "leave" || membership === "ban";
+    const content = isGone || hasLeft ? withoutProfile(event.content) : event.content;
+    const previous = isPreviousGone ? withoutProfile(unsigned.prev_content) : unsigned.prev_content;
+    if (content === event.content && previous === unsigned.prev_content) return event;
+
+    return { ...event, content, unsigned: { ...unsigned, prev_content: previous } };
+}
+
+function withoutProfile(content: unknown): unknown {
+    const names = Object.keys(fieldsOf(content));
+    const others = names.filter((name) => !PROFILE.includes(name));
+
+    return others.length === names.length ? content : pick(content, others);
 }
 
 function remainsOfEdit(edit: StoredEvent, target: string, changes: RoomChanges): StoredEvent {

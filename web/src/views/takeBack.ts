@@ -67,7 +67,8 @@ export async function takeBack(unsent: Pick<Unsent, "cancel">, tooLate = t("comp
 /** The messages that are being taken back, so that a double click returns each one once. */
 const returning = new WeakSet<Content>();
 
-export function editUnsent(client: AlphornClient, unsent: Unsent): void {
+/** `notice` is shown once the message is taken back. */
+export function editUnsent(client: AlphornClient, unsent: Unsent, notice?: string): void {
     const { roomId, content } = unsent;
     if (!content || returning.has(content)) return;
 
@@ -77,17 +78,19 @@ export function editUnsent(client: AlphornClient, unsent: Unsent): void {
 
     if (client.drafts.of(key).edit.getSnapshot()?.text) return void toasts.show({ title: t("composer.finishEdit") });
 
+    let title = notice;
     // Without an answer, the server may have cancelled a scheduled message, and only this page would have its text.
     const cancel = (): Promise<boolean> =>
         unsent.cancel().catch((error: unknown) => {
             if (!unsent.isOnServer || client.drafts.get(key).includes(wordsOf(content))) throw error;
-            toasts.show({ title: t("composer.mayBeScheduled") });
+            title = t("composer.mayBeScheduled");
             return true;
         });
 
     const work = async (): Promise<void> => {
         const files = await unsent.files();
         if (!(await takeBack({ cancel }))) return;
+        if (title) toasts.show({ title });
 
         const draft = draftOf(edits ? (content["m.new_content"] as Content) : content, client.session.userId);
         const { text, files: attached } = client.drafts.read(key);

@@ -7,6 +7,7 @@ import { isAlertService } from "../../model/names.ts";
 import { isLargeRoom } from "../sdk/largeRooms.ts";
 import { eventToItem, lateArrivalOf } from "../events/eventToItem.ts";
 import { hasExpired, isDeleted } from "../events/presentForm.ts";
+import { seenEditsOf } from "./seenEdits.ts";
 
 /** Each member of a crowd can cause these. In a large room, the search for unread messages skips them. */
 export const CROWD_TYPES = ["m.reaction", "m.room.member", HISTORY_SHARED];
@@ -25,7 +26,7 @@ export class HeldEvent implements Entry {
     /** Increases with each change of the event. */
     version = 0;
     /** It has been on the screen of this page, although no mark may cover it. For an edit: its message has, since then. */
-    isSeen = false;
+    isSeen: boolean;
     #facts: Facts | null = null;
 
     constructor(
@@ -37,6 +38,7 @@ export class HeldEvent implements Entry {
 
         this.id = event.getId()!;
         this.relation = typeof type === "string" && typeof target === "string" ? { type, target } : null;
+        this.isSeen = type === "m.replace" && seenEditsOf(room.client).has(this.id);
     }
 
     get at(): number {

@@ -11,6 +11,7 @@ import type { HeldEvent } from "./heldEvent.ts";
 import type { Histories } from "./histories.ts";
 import { ReadMarks } from "./readMarks.ts";
 import type { RoomHistory } from "./roomHistory.ts";
+import { addSeenEdits } from "./seenEdits.ts";
 import type { Unread } from "./unread.ts";
 
 /**
@@ -57,6 +58,11 @@ export class Reading {
             .flat();
 
         for (const edit of edits) edit.isSeen = true;
+        if (edits.length > 0)
+            addSeenEdits(
+                this.client,
+                edits.map(({ id }) => id),
+            );
         if (!edits.some((edit) => unread.includes(edit))) return null;
         history.onChange("events");
 

@@ -1,6 +1,8 @@
 /** Connects `Removal` to the source of changes, and to the places of a signed-in client. */
-import { type MatrixClient, RoomEvent } from "matrix-js-sdk";
+import { type MatrixClient, MatrixEvent, RoomEvent } from "matrix-js-sdk";
 import type { Continuity } from "../../continuity/continuity.ts";
+import type { MessageChange } from "../../model/messageChange.ts";
+import { remainsOf, RoomChanges } from "../../model/remains.ts";
 import { personalStorageOf } from "../deviceStorage.ts";
 import type { MessageSource } from "../history/messageSource.ts";
 import type { Media } from "../media/media.ts";
@@ -41,6 +43,7 @@ export async function startRemoval(client: Client): Promise<Removal> {
     await removal.start();
 
     client.messageSource.onChange(removal.add);
+    client.messageSource.onChange((change) => forgetName(sdk, change));
     // Nothing is reported of a room after it has been left.
     sdk.on(RoomEvent.MyMembership, ({ roomId }, membership) => {
         if (membership === "leave" || membership === "ban") removal.add({ kind: "missed", roomId });
@@ -49,6 +52,18 @@ export async function startRemoval(client: Client): Promise<Removal> {
     new RetriedWork("removal from the HTTP cache", client.stopped, () => clearHttpCacheOnce(session)).request();
 
     return removal;
+}
+
+/** An erased person deletes their own memberships. The SDK would go on showing the name that the last one has replaced. */
+function forgetName(sdk: MatrixClient, change: MessageChange): void {
+    const room = sdk.getRoom(change.roomId);
+    const member = change.kind === "deleted" && room?.getMember(String(change.deletion?.sender))?.events.member;
+    if (!room || !member) return;
+
+    const changes = new RoomChanges(room.roomId);
+    changes.add(change);
+    const remains = remainsOf(member.event, changes);
+    if (remains !== member.event) room.currentState.setStateEvents([new MatrixEvent(remains)]);
 }
 
 /** The client of version 1.2 has left the files of messages there, and only the server can have them removed. */

@@ -17,6 +17,8 @@ const EVENT_LISTS = ["io.alphorn.changes", "timeline", "msc4354_sticky"];
 interface StoredRoom {
     _timeline: { event: StoredEvent; token: string | null }[];
     _stickyEvents: { event: StoredEvent }[];
+    /** By type, and then by state key. */
+    _currentState: Record<string, Record<string, StoredEvent> | undefined>;
 }
 
 export class StoredTimelines {
@@ -110,6 +112,12 @@ export class StoredTimelines {
         room._stickyEvents = room._stickyEvents.filter(({ event }) => remainsOf(event, changes) === event);
         for (const entry of room._timeline) entry.event = remainsOf(entry.event, changes);
         this.#dropIncomplete(room, changes);
+
+        const members = room._currentState["m.room.member"] ?? {};
+        for (const [userId, event] of Object.entries(members)) {
+            members[userId] = remainsOf(event, changes);
+            this.#needsWrite ||= members[userId] !== event;
+        }
     }
 
     /** A page never asks the server for what this store has. So the timeline begins again, at the next pagination token. */

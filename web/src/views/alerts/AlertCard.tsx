@@ -55,7 +55,7 @@ export function UpdateList({ updates }: Pick<Summary, "updates">) {
                         )}
                     </p>
                     <p className="al-text b" dir="auto">
-                        {text}
+                        <span className="lines">{text}</span>
                     </p>
                 </div>
             ))}
@@ -86,7 +86,7 @@ export function AlertHead({ of, children }: { of: Content; children?: ReactNode 
             {of.updates && <UpdateList updates={of.updates} />}
             {of.text && (
                 <p className="al-text" dir="auto" lang={of.language}>
-                    {of.text}
+                    <span className="lines">{of.text}</span>
                 </p>
             )}
             {children}

@@ -40,7 +40,11 @@ export function ListenButton({ label, load, onPlay }: Props) {
                     {label}
                 </Button>
             )}
-            {sound?.spoken && <p className="hint al-text">{sound.spoken}</p>}
+            {sound?.spoken && (
+                <p className="hint al-text">
+                    <span className="lines">{sound.spoken}</span>
+                </p>
+            )}
             {action.error && <ErrorText text={action.error} />}
         </div>
     );

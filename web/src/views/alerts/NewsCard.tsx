@@ -46,7 +46,11 @@ export function NewsCard({ entry, kind, isLocked = false }: News & { isLocked?: 
                     <AlertTitle of={alert} />
                 </h2>
                 {!alert.closure && <UpdateList updates={alert.updates} />}
-                {alert.closure?.note && <p dir="auto">{alert.closure.note}</p>}
+                {alert.closure?.note && (
+                    <p dir="auto">
+                        <span className="lines">{alert.closure.note}</span>
+                    </p>
+                )}
             </div>
             <div className="al-answers">
                 {alert.closure && <StillInForce />}

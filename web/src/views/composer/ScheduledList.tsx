@@ -72,7 +72,7 @@ function Row({ one }: { one: Scheduled }) {
             id: "edit",
             label: "composer.editScheduled",
             icon: <Pencil className="i" aria-hidden="true" />,
-            run: () => editUnsent(client, one),
+            run: () => editUnsent(client, one, t("composer.unscheduled", { time })),
         },
         {
             id: "delete",

@@ -131,7 +131,11 @@ function FindingItem({ finding: { rule, match, rooms }, question }: { finding: F
                     )
                 );
             })}
-            {rule.advice && <p dir="auto">{rule.advice}</p>}
+            {rule.advice && (
+                <p dir="auto">
+                    <span className="lines">{rule.advice}</span>
+                </p>
+            )}
         </li>
     );
 }

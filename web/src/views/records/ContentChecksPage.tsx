@@ -59,7 +59,11 @@ function CheckCard({ listed }: { listed: Schemas["ListedContentCheck"] }) {
                     {t(isBlocked ? "contentRules.blocked" : "contentRules.reasonGiven")}
                 </span>
             </div>
-            {!isBlocked && <p dir="auto">{check.reason || t("contentRules.erased")}</p>}
+            {!isBlocked && (
+                <p dir="auto">
+                    <span className="lines">{check.reason || t("contentRules.erased")}</span>
+                </p>
+            )}
             <p className="sm muted">
                 <PersonName id={listed.user_id} /> ·{" "}
                 <span title={check.room_id}>

@@ -160,7 +160,7 @@ function Head({ room }: { room: RoomDetails }) {
             <MuteEnd roomId={room.id} />
             {room.topic && (
                 <p className="sm muted details-topic">
-                    <bdi>{room.topic}</bdi>
+                    <span className="lines">{room.topic}</span>
                 </p>
             )}
         </div>

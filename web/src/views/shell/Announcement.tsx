@@ -34,7 +34,7 @@ export function Announcement({ closable = false }: { closable?: boolean }) {
             <Info className="i s" aria-hidden="true" />
             <div className="grow">
                 <p className={long && !whole ? "folded" : undefined} dir="auto">
-                    {message}
+                    <span className="lines">{message}</span>
                 </p>
                 {long && !whole && (
                     <Button variant="plain" size="small" onClick={() => setWhole(true)}>

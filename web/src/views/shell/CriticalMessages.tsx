@@ -71,7 +71,9 @@ function CriticalMessage({ room, eventId }: { room: RoomSummary; eventId: string
                     , {clockTime(at, language)} {item.edited && t("timeline.edited")}
                 </p>
                 <p className="text" dir="auto">
-                    {text ? cleanLines(text, TEXT_MAX, LINES_MAX) : <MessageSummary item={item} />}
+                    <span className="lines">
+                        {text ? cleanLines(text, TEXT_MAX, LINES_MAX) : <MessageSummary item={item} />}
+                    </span>
                 </p>
             </div>
             <Button onClick={confirm}>{t("timeline.understood")}</Button>

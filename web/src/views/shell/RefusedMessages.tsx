@@ -111,8 +111,10 @@ function Entry({ one, onEdit }: { one: Refused; onEdit: () => void }) {
                 <span className="sm dim">{exactTime(one.at, language)}</span>
             </p>
             <p className="words" dir="auto">
-                {one.deletes ? <Undeleted roomId={one.roomId} eventId={one.deletes} /> : words}
-                {!one.content && t("composer.noText")}
+                <span className="lines">
+                    {one.deletes ? <Undeleted roomId={one.roomId} eventId={one.deletes} /> : words}
+                    {!one.content && t("composer.noText")}
+                </span>
             </p>
             <p className="sm ct critical">
                 {t(one.deletes ? "composer.notDeleted" : isEdit ? "composer.notEdited" : "timeline.refused", {

@@ -25,7 +25,9 @@ export function CatchUp({ timeline, view, isAtEnd }: { timeline: Timeline; view:
     const { count, isLowerBound, isSkipped } = view.unread;
     const isBehind = useHasLasted(isSkipped);
     const [correction] = view.corrections;
-    const hasCorrection = useHasLasted(correction !== undefined);
+    // Later, the button would cover messages that count as seen.
+    const isFarAway = !isAtEnd && correction !== view.scrollTarget?.eventId;
+    const hasCorrection = useHasLasted(correction !== undefined) || (!!correction && isFarAway);
 
     if (view.isOpening || (!hasMention && !thread && !next && !isBehind && !hasCorrection)) return null;
 

@@ -12,7 +12,7 @@ export default function LocationCard({ uri, body }: { uri: string; body: string 
     if (!place)
         return (
             <p className="plain" dir="auto">
-                {body || t("timeline.unknown")}
+                <span className="lines">{body || t("timeline.unknown")}</span>
             </p>
         );
     const words = formatLocation(place);

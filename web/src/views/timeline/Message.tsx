@@ -37,6 +37,8 @@ interface Props {
     last: boolean;
     timeline: Timeline;
     hit?: boolean;
+    /** The user has read an earlier text. */
+    isCorrected?: boolean;
 }
 
 /** Pointer, keyboard and long-press events of a message. */
@@ -130,7 +132,7 @@ function LateArrival({ sentAt, arrivedAt }: { sentAt: number; arrivedAt: number 
     );
 }
 
-export const Message = memo(function Message({ item, first, last, timeline, hit }: Props) {
+export const Message = memo(function Message({ item, first, last, timeline, hit, isCorrected }: Props) {
     const t = useTranslation();
     const language = useLanguage();
     const phone = useMedia(PHONE);
@@ -202,7 +204,7 @@ export const Message = memo(function Message({ item, first, last, timeline, hit 
                 ) : (
                     <MessageBody item={item} timeline={timeline} />
                 )}
-                {item.edited && <span className="xs dim"> {t("timeline.edited")}</span>}
+                {item.edited && <span className={isCorrected ? "tag urgent" : "xs dim"}> {t("timeline.edited")}</span>}
                 {item.arrivedAt && <LateArrival sentAt={item.at} arrivedAt={item.arrivedAt} />}
                 {item.marks && (
                     <Suspense fallback={null}>

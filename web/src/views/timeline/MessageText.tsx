@@ -49,6 +49,7 @@ export const MessageText = memo(function MessageText({ body, html }: { body: str
             {rich ? (
                 <div
                     className={`html${folded}`}
+                    dir="auto"
                     onClick={(event) => revealSpoiler(event) || followLink(event, roomId, client.rooms)}
                     onKeyDown={(event) => event.key === "Enter" && revealSpoiler(event)}
                     // biome-ignore lint/security/noDangerouslySetInnerHtml: sanitised above; the only place that shows HTML of others
@@ -56,7 +57,7 @@ export const MessageText = memo(function MessageText({ body, html }: { body: str
                 />
             ) : (
                 <p className={`plain${folded}`} dir="auto" onClick={(event) => followLink(event, roomId, client.rooms)}>
-                    {withLinks(folded ? text.slice(0, LONG_CHARACTERS) : text)}
+                    <span className="lines">{withLinks(folded ? text.slice(0, LONG_CHARACTERS) : text)}</span>
                 </p>
             )}
             {folded && (

@@ -14,10 +14,12 @@ export const TimelineRow = memo(function TimelineRow({
     row,
     timeline,
     hit,
+    isCorrected,
 }: {
     row: Row;
     timeline: Timeline;
     hit: boolean;
+    isCorrected: boolean;
 }) {
     const t = useTranslation();
     const language = useLanguage();
@@ -32,7 +34,14 @@ export const TimelineRow = memo(function TimelineRow({
             // An error in one message must not hide the others.
             return (
                 <ErrorBoundary of="line">
-                    <Message item={row.item} first={row.first} last={row.last} timeline={timeline} hit={hit} />
+                    <Message
+                        item={row.item}
+                        first={row.first}
+                        last={row.last}
+                        timeline={timeline}
+                        hit={hit}
+                        isCorrected={isCorrected}
+                    />
                 </ErrorBoundary>
             );
         case "locked":

@@ -113,6 +113,9 @@ export function TimelineScroll({ timeline, room, event }: Props) {
         return () => clearInterval(timer);
     }, [onScroll, failed]);
     const hit = useHighlight(view.scrollTarget);
+    // Corrections stay marked during the visit, because several can come onto the screen at once.
+    const [corrected] = useState(() => new Set<string | null>());
+    for (const eventId of view.corrections) corrected.add(eventId);
     useSeenMessages(timeline, scroller, rows, aim.onSeen);
     useWatched(timeline, atEnd && !hasNewer && !isOpening);
 
@@ -160,6 +163,7 @@ export function TimelineScroll({ timeline, room, event }: Props) {
                                 row={row}
                                 timeline={timeline}
                                 hit={hit !== null && row.row === "message" && row.item.eventId === hit}
+                                isCorrected={row.row === "message" && corrected.has(row.item.eventId)}
                             />
                         ))}
                     </Virtualizer>

@@ -28,7 +28,7 @@ article.thread{margin-left:2rem}
 p,ul,ol{margin:0}
 .dim{color:#58666b;font-size:.85rem}
 .plain{white-space:pre-wrap}
-.plain,.html,.html :is(p,div,li,ul,ol,blockquote,pre,td,th,caption,h1,h2,h3,h4,h5,h6,details,summary){unicode-bidi:plaintext}
+.lines{unicode-bidi:plaintext}
 .html :is(h1,h2,h3,h4,h5,h6){font-size:1rem;margin:0}
 .html,.file,.poll{margin-left:.75rem}
 article>.plain{margin-left:.75rem}
@@ -287,7 +287,8 @@ class PageWriter {
 
     #text(body: string, html: string | null): string {
         const safe = html === null ? null : sanitise(html, this.room.nameOf);
-        if (!safe?.trim()) return `<p class="plain">${escapeHtml(plainText(body, html))}</p>`;
+        if (!safe?.trim())
+            return `<p class="plain" dir="auto"><span class="lines">${escapeHtml(plainText(body, html))}</span></p>`;
 
         const template = document.createElement("template");
         template.innerHTML = safe;
@@ -297,7 +298,7 @@ class PageWriter {
         for (const spoiler of template.content.querySelectorAll(".spoiler"))
             for (const name of ["role", "aria-label"]) spoiler.removeAttribute(name);
 
-        return `<div class="html">${template.innerHTML}</div>`;
+        return `<div class="html" dir="auto">${template.innerHTML}</div>`;
     }
 }
 

@@ -2,7 +2,7 @@
 import DOMPurify from "dompurify";
 import { cleanName } from "../../model/names.ts";
 import { linksIn } from "../../model/permalink.ts";
-import { effectsOfStyle } from "../../model/plainText.ts";
+import { effectsOfStyle, RIGHT_TO_LEFT } from "../../model/plainText.ts";
 import { withoutTextTricks } from "../../model/timeline.ts";
 import { linkAttributes } from "./links.ts";
 import { mergeCells } from "./mergedCells.ts";
@@ -165,15 +165,37 @@ export function sanitise(html: string, names: NameOf = () => null, hiddenWords =
             // A wide one scrolls.
             table.tabIndex = 0;
         }
-        // For the side of bullets and the order of columns. The style sheet chooses the direction of each line.
-        for (const block of clean.querySelectorAll("ul, ol, blockquote, table")) block.setAttribute("dir", "auto");
         const box = document.createElement("div");
         box.append(clean);
+        if (RIGHT_TO_LEFT.test(box.textContent)) giveLinesDirections(box);
         // Characters that change the text direction may have been written as entities.
         return withoutTextTricks(box.innerHTML);
     } catch {
         return null;
     }
+}
+
+const BLOCKS = "p,div,ul,ol,li,blockquote,pre,table,thead,tbody,tr,td,th,caption,h1,h2,h3,h4,h5,h6,details,summary,hr";
+
+/** Puts each run of text into an element in which every line has its own direction. */
+function giveLinesDirections(box: HTMLElement): void {
+    // For the side of bullets and the order of columns. A direction inside these would hide their text from them.
+    for (const block of box.querySelectorAll(":scope > *"))
+        if (block.matches(BLOCKS)) block.setAttribute("dir", "auto");
+
+    const wrapRunsIn = (block: Element): void => {
+        let run: Element | null = null;
+        for (const node of [...block.childNodes]) {
+            if (node instanceof Element && (node.matches(BLOCKS) || node.querySelector(BLOCKS))) {
+                wrapRunsIn(node);
+                run = null;
+            } else if (run || node.textContent?.trim()) {
+                run ??= block.insertBefore(Object.assign(document.createElement("span"), { className: "lines" }), node);
+                run.append(node);
+            }
+        }
+    };
+    wrapRunsIn(box);
 }
 
 /** URLs in the text become links, except in code and in links. */

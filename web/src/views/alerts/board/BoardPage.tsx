@@ -112,7 +112,7 @@ function Content({ board: { alert, incident } }: { board: Board }) {
         <>
             <div className="row wrap">
                 <p className="al-text" dir="auto">
-                    {alert.text}
+                    <span className="lines">{alert.text}</span>
                 </p>
                 <Recording alert={alert} />
                 <SignalsButton alert={alert} />

@@ -71,7 +71,9 @@ function PrintedReport({ board, recipients, at }: Report) {
                 <AlertTitle of={board.alert} />
             </h1>
             <SentBy alert={board.alert} />
-            <p className="al-text">{board.alert.text}</p>
+            <p className="al-text">
+                <span className="lines">{board.alert.text}</span>
+            </p>
             <AlertState alert={board.alert} />
             <UpdateList updates={board.alert.updates} />
             <Figures board={board} at={at} />

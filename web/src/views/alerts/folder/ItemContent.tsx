@@ -36,7 +36,7 @@ export function ItemText({ kind, text }: Pick<Schemas["FolderItem"], "kind" | "t
     if (kind === "plan")
         return (
             <p className="folder-text" dir="auto">
-                {text}
+                <span className="lines">{text}</span>
             </p>
         );
 

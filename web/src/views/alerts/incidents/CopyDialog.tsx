@@ -20,7 +20,7 @@ export default function CopyDialog(props: { incident: string; eventId: string; t
             onClose={props.onClose}
         >
             <p className="al-note info al-text" dir="auto">
-                {text}
+                <span className="lines">{text}</span>
             </p>
             <p>{t("incidents.notEncrypted")}</p>
         </FormDialog>

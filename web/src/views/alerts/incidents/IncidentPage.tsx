@@ -151,9 +151,11 @@ function Entry({ at, kind, text, person, by }: Schemas["TimelineEntry"]) {
                 {by && <Name of={by.name} />}
             </p>
             <p className="al-text" dir="auto">
-                {text}
-                {person && " · "}
-                {person && <Name of={person.name} />}
+                <span className="lines">
+                    {text}
+                    {person && " · "}
+                    {person && <Name of={person.name} />}
+                </span>
             </p>
         </div>
     );

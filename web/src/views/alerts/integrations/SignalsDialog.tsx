@@ -27,7 +27,9 @@ export function SignalsDialog({ title, load, onClose }: Props) {
             {value?.signals.map(({ signal, at, active }) => (
                 <div key={`${at} ${signal.key}`} className={`al-note ${active ? "urgent" : "offline"}`}>
                     <b>{signal.title}</b>
-                    <p className="sm al-lines">{signal.text}</p>
+                    <p className="sm al-lines">
+                        <span className="lines">{signal.text}</span>
+                    </p>
                     <p className="sm">
                         {dateAndTime(at, language)} · {t(active ? "alerts.open" : "alerts.ended")}
                     </p>

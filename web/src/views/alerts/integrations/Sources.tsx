@@ -34,7 +34,9 @@ function LastRequest({ reading: { at, outcome, signal } }: { reading: Schemas["R
             <summary>
                 {dateAndTime(at, useLanguage())} · {t(OUTCOMES[outcome])} · <bdi>{signal.title}</bdi>
             </summary>
-            <p className="al-lines">{signal.text}</p>
+            <p className="al-lines">
+                <span className="lines">{signal.text}</span>
+            </p>
         </details>
     );
 }

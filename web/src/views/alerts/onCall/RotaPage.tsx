@@ -88,7 +88,9 @@ export function RotaPage({ id }: { id: string }) {
                     <b>
                         {t("onCall.note")} · {namesOf(schedule, [note.by])}
                     </b>
-                    <p className="al-lines">{note.text}</p>
+                    <p className="al-lines">
+                        <span className="lines">{note.text}</span>
+                    </p>
                 </div>
             )}
             <Swaps id={id} schedule={schedule} />

@@ -24,7 +24,9 @@ export function DutyCard({ duty }: { duty: Duty }) {
                     <b>
                         {t("onCall.note")} · <bdi>{duty.note.by.name}</bdi>
                     </b>
-                    <p className="al-lines">{duty.note.text}</p>
+                    <p className="al-lines">
+                        <span className="lines">{duty.note.text}</span>
+                    </p>
                 </div>
             )}
             {duty.alerts.map(({ id, title }) => (

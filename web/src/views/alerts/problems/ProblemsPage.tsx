@@ -65,8 +65,10 @@ function ProblemCard({ problem }: { problem: Problem }) {
             </h2>
             {count > 1 && (
                 <p className="al-lines sm">
-                    {titles.slice(1).join("\n")}
-                    {count > titles.length && `\n${t("problems.more", { number: count - titles.length })}`}
+                    <span className="lines">
+                        {titles.slice(1).join("\n")}
+                        {count > titles.length && `\n${t("problems.more", { number: count - titles.length })}`}
+                    </span>
                 </p>
             )}
             <p className={`al-note ${tone}`}>{names ? t("problems.takenBy", { names }) : t(label)}</p>

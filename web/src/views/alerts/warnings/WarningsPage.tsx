@@ -89,7 +89,7 @@ function WarningCard({ warning }: { warning: Schemas["Warning"] }) {
             </div>
             {waits && (
                 <p className="al-text" dir="auto">
-                    {warning.text}
+                    <span className="lines">{warning.text}</span>
                 </p>
             )}
             {waits && warning.earlier_alerts.length > 0 && <b>{t("incidents.replaces")}</b>}

@@ -120,7 +120,7 @@ function LineCard({ line, quarter, canDeclare }: { line: Line; quarter: string; 
             </p>
             {line.is_declarable && line.basis === "declared" && (
                 <p className="al-text" dir="auto">
-                    {line.figure}
+                    <span className="lines">{line.figure}</span>
                 </p>
             )}
             {line.is_incomplete && <p className="al-note urgent">{t("evidence.incomplete")}</p>}

@@ -34,7 +34,7 @@ function Content({ event, withData }: { event: ReviewedEvent; withData: boolean 
     return (
         <>
             <p className="rv-text" dir="auto">
-                {useSummary(event)}
+                <span className="lines">{useSummary(event)}</span>
             </p>
             {withData && (
                 <details className="sm">

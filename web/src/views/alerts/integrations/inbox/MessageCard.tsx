@@ -35,7 +35,9 @@ export function MessageCard({ entry: { at, message, outcome, verdict }, before =
             {message.text && (
                 <details className="sm">
                     <summary>{t("sources.text")}</summary>
-                    <p className="al-lines">{message.text}</p>
+                    <p className="al-lines">
+                        <span className="lines">{message.text}</span>
+                    </p>
                 </details>
             )}
         </article>

@@ -61,7 +61,11 @@ function RuleSummary({ rule }: { rule: Schemas["SourceRule"] }) {
             <b>
                 <bdi>{rule.pattern.subject}</bdi>
             </b>
-            {rule.pattern.text !== "*" && <p className="sm al-lines">{rule.pattern.text}</p>}
+            {rule.pattern.text !== "*" && (
+                <p className="sm al-lines">
+                    <span className="lines">{rule.pattern.text}</span>
+                </p>
+            )}
             <p className="sm">{facts.filter(Boolean).join(" · ")}</p>
         </div>
     );
