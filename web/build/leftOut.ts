@@ -6,7 +6,7 @@ import { readFileSync } from "node:fs";
 import type { Plugin } from "vite";
 
 /** The replacement of each file, relative to the SDK's `lib`. Exports that are missing here are undefined. */
-const INSTEAD: Record<string, string> = {
+export const INSTEAD: Record<string, string> = {
     // Without support for calls, the SDK does not create their handlers.
     "webrtc/call.js": "export const supportsMatrixCall = () => false;",
     "webrtc/callEventHandler.js": "",

@@ -58,7 +58,7 @@ function Tile({ file, onChange }: { file: File; onChange: (file: File | null) =>
                     <Crop className="i s" aria-hidden="true" />
                 </IconButton>
             )}
-            <IconButton label={t("composer.removeFile")} onClick={() => onChange(null)}>
+            <IconButton label={t("messages.removeFile")} onClick={() => onChange(null)}>
                 <X className="i s" aria-hidden="true" />
             </IconButton>
             {isEditing && <PhotoEditor file={file} onSave={onChange} onClose={() => setEditing(false)} />}
@@ -81,7 +81,7 @@ export default function AttachmentTiles({ tiles }: { tiles: WritableStore<readon
         tiles.set(all.map((tile) => ({ ...tile, keepMetadata: keeps && photos.includes(tile) })));
     return (
         <>
-            <ul className="tiles" aria-label={t("composer.attached")}>
+            <ul className="tiles" aria-label={t("messages.attached")}>
                 {all.map(({ id, file }) => (
                     <Tile key={id} file={file} onChange={(changed) => replace(id, changed)} />
                 ))}

@@ -52,14 +52,14 @@ export default function LocationDialog({
     };
     return (
         <Dialog
-            title={t("composer.placeTitle")}
+            title={t("messages.placeTitle")}
             closeLabel={t("timeline.closeThis")}
             onClose={onClose}
             footer={
                 <>
                     <Button onClick={onClose}>{t("composer.cancel")}</Button>
                     <Button variant="primary" disabled={!place} busy={isChecking} onClick={() => void send()}>
-                        {t("composer.placeShare")}
+                        {t("messages.placeShare")}
                     </Button>
                 </>
             }
@@ -67,17 +67,17 @@ export default function LocationDialog({
             <div>
                 <Button busy={state === "asking"} disabled={state === "asking"} onClick={ask}>
                     <LocateFixed className="i s" aria-hidden="true" />{" "}
-                    {t(state === "asking" ? "composer.placeAsking" : "composer.placeHere")}
+                    {t(state === "asking" ? "messages.placeAsking" : "messages.placeHere")}
                 </Button>
             </div>
             <Field
-                label={t("composer.placeCoordinates")}
-                hint={t("composer.placeHint")}
+                label={t("messages.placeCoordinates")}
+                hint={t("messages.placeHint")}
                 error={
                     state === "failed"
-                        ? t("composer.placeFailed")
+                        ? t("messages.placeFailed")
                         : typed !== "" && !place
-                          ? t("composer.placeWrong")
+                          ? t("messages.placeWrong")
                           : null
                 }
                 value={typed}
@@ -88,7 +88,7 @@ export default function LocationDialog({
                 }}
             />
             <Field
-                label={t("composer.placeName")}
+                label={t("messages.placeName")}
                 value={name}
                 maxLength={120}
                 onChange={(event) => setName(event.target.value)}

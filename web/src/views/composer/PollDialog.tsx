@@ -51,20 +51,20 @@ export default function PollDialog({
     };
     return (
         <Dialog
-            title={t("composer.pollTitle")}
+            title={t("messages.pollTitle")}
             closeLabel={t("timeline.closeThis")}
             onClose={onClose}
             footer={
                 <>
                     <Button onClick={onClose}>{t("composer.cancel")}</Button>
                     <Button variant="primary" disabled={!ready} busy={isChecking} onClick={() => void send()}>
-                        {t("composer.pollStart")}
+                        {t("messages.pollStart")}
                     </Button>
                 </>
             }
         >
             <Field
-                label={t("composer.pollQuestion")}
+                label={t("messages.pollQuestion")}
                 value={question}
                 maxLength={300}
                 autoFocus
@@ -78,8 +78,8 @@ export default function PollDialog({
                             className="in grow"
                             value={answer}
                             maxLength={200}
-                            aria-label={t("composer.pollAnswer", { number: index + 1 })}
-                            placeholder={t("composer.pollAnswer", { number: index + 1 })}
+                            aria-label={t("messages.pollAnswer", { number: index + 1 })}
+                            placeholder={t("messages.pollAnswer", { number: index + 1 })}
                             onChange={(event) =>
                                 setAnswers(answers.map((one, at) => (at === index ? event.target.value : one)))
                             }
@@ -87,7 +87,7 @@ export default function PollDialog({
                         />
                         {answers.length > 2 && (
                             <IconButton
-                                label={t("composer.pollRemove", { number: index + 1 })}
+                                label={t("messages.pollRemove", { number: index + 1 })}
                                 onClick={() => setAnswers(answers.filter((_one, at) => at !== index))}
                             >
                                 <X className="i s" aria-hidden="true" />
@@ -98,18 +98,18 @@ export default function PollDialog({
                 {answers.length < ANSWERS_MAX && (
                     <div>
                         <Button variant="plain" size="small" onClick={() => setAnswers([...answers, ""])}>
-                            <Plus className="i s" aria-hidden="true" /> {t("composer.pollAdd")}
+                            <Plus className="i s" aria-hidden="true" /> {t("messages.pollAdd")}
                         </Button>
                     </div>
                 )}
             </div>
             <label className="row">
                 <input type="checkbox" checked={open} onChange={(event) => setOpen(event.target.checked)} />{" "}
-                {t("composer.pollOpen")}
+                {t("messages.pollOpen")}
             </label>
             <label className="row">
                 <input type="checkbox" checked={several} onChange={(event) => setSeveral(event.target.checked)} />{" "}
-                {t("composer.pollSeveral")}
+                {t("messages.pollSeveral")}
             </label>
             <LoadedHint to={[roomId]} texts={[question, ...given]} />
         </Dialog>

@@ -25,7 +25,7 @@ export default function ScheduleDialog({ schedule, onClose }: Props) {
     const [now] = useState(serverNow);
     const latest = now + DELAY_MS_MAX;
     const at = fromLocalInput(time);
-    const error = at === 0 ? null : at <= now ? "shell.statusPast" : at > latest ? "composer.laterMax" : null;
+    const error = at === 0 ? null : at <= now ? "shell.statusPast" : at > latest ? "messages.laterMax" : null;
     const submit = async (event: FormEvent): Promise<void> => {
         event.preventDefault();
         if (at > 0 && !error && (await action.run(() => schedule(at)))) onClose();
@@ -38,7 +38,7 @@ export default function ScheduleDialog({ schedule, onClose }: Props) {
             footer={
                 <FormButtons
                     form={form}
-                    label={t("composer.schedule")}
+                    label={t("messages.schedule")}
                     busy={action.busy}
                     disabled={at === 0 || error !== null}
                     onCancel={onClose}
@@ -62,8 +62,8 @@ export default function ScheduleDialog({ schedule, onClose }: Props) {
                         ))}
                 </div>
                 <Field
-                    label={t("composer.laterTime")}
-                    hint={t("composer.laterHint")}
+                    label={t("messages.laterTime")}
+                    hint={t("messages.laterHint")}
                     name="time"
                     type="datetime-local"
                     value={time}

@@ -110,11 +110,11 @@ export default function ForwardDialog({
         const to = [...chosen];
         if (!(await passes({ to, texts: [comment], forwarded }))) return;
         onClose();
-        client.drafts.handOver(Promise.all(to.map(submit)).then(() => toasts.show({ title: t("timeline.forwarded") })));
+        client.drafts.handOver(Promise.all(to.map(submit)).then(() => toasts.show({ title: t("messages.forwarded") })));
     };
     return (
         <Dialog
-            title={t("timeline.forwardTo")}
+            title={t("messages.forwardTo")}
             closeLabel={t("timeline.closeThis")}
             onClose={onClose}
             footer={
@@ -126,7 +126,7 @@ export default function ForwardDialog({
                         busy={isChecking}
                         onClick={() => void send()}
                     >
-                        {t("timeline.forwardNow")}
+                        {t("messages.forwardNow")}
                     </Button>
                 </>
             }

@@ -16,11 +16,15 @@ import "./overlays.css";
 
 const EmojiPicker = lazy(() => import("../emoji/EmojiPicker.tsx"));
 const PickerTabs = lazy(() => import("../emoji/PickerTabs.tsx"));
-const ReadBy = lazy(() => import("./ReadBy.tsx"));
+const ReadBy = lazy(() => language.loadNamespace("messages").then(() => import("./ReadBy.tsx")));
 const Viewer = lazy(() => import("./Viewer.tsx"));
-const PollDialog = lazy(() => import("../composer/PollDialog.tsx"));
-const LocationDialog = lazy(() => import("../composer/LocationDialog.tsx"));
-const ScheduleDialog = lazy(() => import("../composer/ScheduleDialog.tsx"));
+const PollDialog = lazy(() => language.loadNamespace("messages").then(() => import("../composer/PollDialog.tsx")));
+const LocationDialog = lazy(() =>
+    language.loadNamespace("messages").then(() => import("../composer/LocationDialog.tsx")),
+);
+const ScheduleDialog = lazy(() =>
+    language.loadNamespace("messages").then(() => import("../composer/ScheduleDialog.tsx")),
+);
 const ForwardDialog = lazy(() => language.loadNamespace("messages").then(() => import("./ForwardDialog.tsx")));
 const VersionsDialog = lazy(() => language.loadNamespace("messages").then(() => import("./VersionsDialog.tsx")));
 const PdfViewer = lazy(() => language.loadNamespace("messages").then(() => import("./PdfViewer.tsx")));

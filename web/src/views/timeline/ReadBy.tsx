@@ -13,7 +13,7 @@ export default function ReadBy({ roomId, eventId, onClose }: { roomId: string; e
     const people = useClient().messages.readBy(roomId, eventId);
     return (
         <Dialog title={t("timeline.seenBy")} closeLabel={t("timeline.closeThis")} onClose={onClose}>
-            {people.length === 0 && <p className="muted">{t("timeline.seenByNone")}</p>}
+            {people.length === 0 && <p className="muted">{t("messages.seenByNone")}</p>}
             <ul className="choice">
                 {people.slice(0, 500).map((one) => (
                     <li key={one.id} className="line-row">
