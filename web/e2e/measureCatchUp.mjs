@@ -1,5 +1,6 @@
 // `node e2e/measureCatchUp.mjs [--runs 3] [BUILD…]`: measures the return after 2,000 messages in 50 encrypted rooms, with 50
-// other rooms that have no news. BUILD is a folder like `dist`; several are measured in turns, each run with its own reader.
+// other rooms that have no news, and the opening of five. BUILD is a folder like `dist`.
+// Several are measured in turns, each run with its own reader.
 import { rmSync } from "node:fs";
 import { loadavg } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -15,6 +16,8 @@ const QUIET_ROOMS = 50;
 const MESSAGES_PER_ROOM = 40;
 const IDLE_MS = 5_000;
 const WATCH_MS = 25_000;
+const OPENED_ROOMS = 5;
+const READING_MS = 1_500;
 const ENCRYPTION = { type: "m.room.encryption", content: { algorithm: "m.megolm.v1.aes-sha2" } };
 
 const web = fileURLToPath(new URL("../", import.meta.url));
@@ -107,9 +110,24 @@ async function comeBack(browser, { page, line }, quiet) {
         "requests for rooms": pages.length,
         "for quiet rooms": pages.filter((path) => quiet.some((id) => path.includes(id))).length,
     };
+    Object.assign(result, await openRooms(browser, page, line));
     await page.context().close();
 
     return result;
+}
+
+async function openRooms(browser, page, line) {
+    line.requests.length = 0;
+    const worked = await browser.worked();
+
+    for (let number = 0; number < OPENED_ROOMS; number++) {
+        await page.locator(".rrow").nth(number).click();
+        await page.waitForSelector('.msg:has-text("Bed 0 is fine")');
+        await sleep(READING_MS);
+    }
+
+    const requests = line.requests.filter(({ path }) => path.includes("/rooms/"));
+    return { "opening ms": worked(), "opening requests": requests.length };
 }
 
 const median = (numbers) => numbers.toSorted((one, other) => one - other)[Math.floor(numbers.length / 2)];
