@@ -119,6 +119,15 @@ test("what waits for the outbox stays stored, and so does what is typed meanwhil
     expect((await Drafts.open(vault)).get("!r")).toBe("Please come");
 });
 
+test.each([
+    ["Give it now", "Give it now, no insulin", "…, no insulin"],
+    ["Give 100 mg", "Give 100 mg in 10 ml", "… in 10 ml"],
+    ["Heparin 25000 IU", "Heparin 3000 IU", "… 3000 …"],
+    ["Amsler has hepatitis", "Amsler has hepa", undefined],
+])("of the edit of “%s” to “%s”, her own words are %s", (original, text, own) => {
+    expect(editOf("$1", original, text).ownWords).toBe(own);
+});
+
 test("editing keeps what another app has crossed out only in the HTML", () => {
     const content = { type: "text", body: "10 5 mg", html: "<strike>10</strike> 5 mg" };
 

@@ -122,8 +122,9 @@ test("a scheduled text returns once if the server does not say whether it is can
     const { client } = await rig(EMPTY);
     const unsent = { roomId: "!r", content: { body: "Check the pump" }, isEditable: true, isOnServer: true };
 
-    for (const _press of [1, 2]) {
-        editUnsent(client, { ...unsent, files: async () => [], cancel: () => Promise.reject(new TypeError()) });
+    const unanswered = () => Promise.reject(new TypeError());
+    for (const cancel of [unanswered, unanswered, async () => true]) {
+        editUnsent(client, { ...unsent, files: async () => [], cancel });
         await client.drafts.flush();
     }
     expect(client.drafts.get("!r")).toBe("Check the pump");

@@ -98,16 +98,29 @@ export function editableText({ content }: MessageItem): string {
 
 /** Other apps can leave out of the body what is crossed out or raised. An edit would make "10 5 mg" of it. */
 function withItsMeaning(body: string, html: string | null | undefined): string {
-    return /[~^]/.test(body) || html?.includes("data-mx-spoiler") ? body : plainText(body, html);
+    return /[~^]|<\/\w+>/.test(body) || html?.includes("data-mx-spoiler") ? body : plainText(body, html);
 }
 
 /** The edit of a message whose field contains `text`. */
 export function editOf(eventId: string, original: string, text: string): Edit {
     if (text === original) return { eventId };
 
-    // A word that is half deleted is still the message's.
-    const words = original.match(WORD) ?? [];
-    const rest = text.replace(WORD, (word) => (words.some((one) => one.startsWith(word)) ? "…" : word));
+    // Is `text` a subsequence of the original? White space is no word.
+    let from = 0;
+    const isFound = (sign: string): boolean => {
+        from = original.indexOf(sign, from) + 1;
+        return from > 0;
+    };
+    if ([...text.replace(/\s/g, "")].every(isFound)) return { eventId, text };
+
+    // A word is the message's if it still has one of its neighbours there. A "no" that was added must stay.
+    const pairsOf = (whole: string): string[] =>
+        [...(whole.match(WORD) ?? []), ""].map((word, at, words) => `${words[at - 1] ?? ""} ${word}`);
+    const known = new Set(pairsOf(original));
+    const isKnown = pairsOf(text).map((pair) => known.has(pair));
+
+    let at = 0;
+    const rest = text.replace(WORD, (word) => (isKnown[at++] || isKnown[at] ? "…" : word));
     const ownWords = rest.replace(/…[^\p{L}\p{N}]*…/gu, "…");
 
     return ownWords.match(WORD) ? { eventId, text, ownWords } : { eventId, text };

@@ -79,10 +79,11 @@ export function editUnsent(client: AlphornClient, unsent: Unsent, notice?: strin
     if (client.drafts.of(key).edit.getSnapshot()?.text) return void toasts.show({ title: t("composer.finishEdit") });
 
     let title = notice;
+    const isBack = (): boolean => `\n${client.drafts.get(key)}\n`.includes(`\n${wordsOf(content)}\n`);
     // Without an answer, the server may have cancelled a scheduled message, and only this page would have its text.
     const cancel = (): Promise<boolean> =>
         unsent.cancel().catch((error: unknown) => {
-            if (!unsent.isOnServer || client.drafts.get(key).includes(wordsOf(content))) throw error;
+            if (!unsent.isOnServer || isBack()) throw error;
             title = t("composer.mayBeScheduled");
             return true;
         });
@@ -91,6 +92,7 @@ export function editUnsent(client: AlphornClient, unsent: Unsent, notice?: strin
         const files = await unsent.files();
         if (!(await takeBack({ cancel }))) return;
         if (title) toasts.show({ title });
+        if (unsent.isOnServer && isBack()) return;
 
         const draft = draftOf(edits ? (content["m.new_content"] as Content) : content, client.session.userId);
         const { text, files: attached } = client.drafts.read(key);

@@ -2,13 +2,13 @@
 import type { MatrixClient } from "matrix-js-sdk";
 import { logFailure } from "../../model/failureLog.ts";
 
-const STORAGE_KEY = "alphorn.seenEdits";
+const keyOf = (client: MatrixClient): string => `alphorn.seenEdits ${client.getUserId()}`;
 const STORED_MAX = 200;
 
 const byClient = new WeakMap<MatrixClient, Set<string>>();
 
 export function seenEditsOf(client: MatrixClient): ReadonlySet<string> {
-    if (!byClient.has(client)) byClient.set(client, new Set(read()));
+    if (!byClient.has(client)) byClient.set(client, new Set(read(client)));
 
     return byClient.get(client)!;
 }
@@ -18,15 +18,15 @@ export function addSeenEdits(client: MatrixClient, ids: readonly string[]): void
     byClient.set(client, new Set(all));
 
     try {
-        globalThis.localStorage?.setItem(STORAGE_KEY, all.join(" "));
+        globalThis.localStorage?.setItem(keyOf(client), all.join(" "));
     } catch (error) {
         logFailure("seenEdits", error);
     }
 }
 
-function read(): string[] {
+function read(client: MatrixClient): string[] {
     try {
-        return globalThis.localStorage?.getItem(STORAGE_KEY)?.split(" ") ?? [];
+        return globalThis.localStorage?.getItem(keyOf(client))?.split(" ") ?? [];
     } catch (error) {
         logFailure("seenEdits", error);
         return [];
